@@ -27,7 +27,7 @@ type billing struct {
 }
 
 func (b billing) newWorker(client *jobboard.Client) *jobboard.Worker {
-	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{Strict: true})
+	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{})
 	subscribe.Handle(worker, b.month, jobboard.TimeLimit(time.Minute))
 	return worker
 }

@@ -36,7 +36,7 @@ type shop struct {
 }
 
 func (s shop) newWorker(client *jobboard.Client) *jobboard.Worker {
-	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{Strict: true, Concurrency: 8})
+	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{Concurrency: 8})
 	ship.Handle(worker, s.ship, jobboard.TimeLimit(time.Minute))
 	pack.Handle(worker, s.pack)
 	refund.Handle(worker, s.refund)

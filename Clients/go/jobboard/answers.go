@@ -7,6 +7,7 @@ import (
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/transport"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
 // outcome is the answer to an operation, or to a claim that has waited.
@@ -165,7 +166,7 @@ func readJob(r *jsontext.Reader, last *JobInfo) *JobInfo {
 			job.Failures = int(r.Int())
 		case "max_failures":
 			job.MaxFailures = int(r.Int())
-		case markKey:
+		case wire.DefaultLimitKey:
 			job.MaxFailuresIsDefault = string(r.Raw()) == "true"
 		case "steps_version":
 			job.StepsVersion = int(r.Int())

@@ -21,7 +21,7 @@ const maxAttemptMessage = 1 << 10
 // errAttemptFailed never reaches a handler.
 var errAttemptFailed = errors.New("jobboard: a step has failed, and will be tried again")
 
-// Attempts sets how often a step of a strict task is tried, for [StepWith] or for all steps of the task.
+// Attempts sets how often a step is tried, for [StepWith] or for all steps of the task.
 // Default: the job's [MaxFailures], or 20 if it has no limit.
 func Attempts(count int) HandlerOption {
 	return HandlerOption{func(h *handler) { h.attempts = max(count, 1) }}
@@ -34,7 +34,7 @@ type detailedError struct {
 
 func (d detailedError) Unwrap() error { return d.error }
 
-// WithDetails wraps the error of a strict step's function, so that a value is stored with it; see [StepError.Details].
+// WithDetails wraps the error of a step's function, so that a value is stored with it; see [StepError.Details].
 // A value that can't be written as JSON is left out, and the message says so. If err is nil, so is the result.
 func WithDetails(err error, details any) error {
 	if err == nil {
@@ -54,12 +54,24 @@ type storedError struct {
 	Details json.RawMessage `json:"details,omitempty"`
 }
 
+// readError also takes the errors that other libraries have stored with their attributes instead of details.
+func readError(step replay.Step) *StepError {
+	var stored struct {
+		storedError
+		Attributes json.RawMessage
+	}
+	if json.Unmarshal(step.Value, &stored) != nil {
+		stored.Message = string(step.Value)
+	}
+	return &StepError{step.Name, stored.Type, stored.Message, cmp.Or(string(stored.Details), string(stored.Attributes))}
+}
+
 // describeError names the type of the error inside the library's wrappers.
 func describeError(err error) storedError {
 	subject := err
 	for each := err; each != nil; each = errors.Unwrap(each) {
 		switch each.(type) {
-		case keptError, rejection, *retryError, detailedError:
+		case keptError, rejection, mistake, *retryError, detailedError:
 			if inner := errors.Unwrap(each); inner != nil {
 				subject = inner
 			}
@@ -70,12 +82,12 @@ func describeError(err error) storedError {
 	return storedError{fmt.Sprintf("%T", subject), worker.FailureText(err.Error()), json.RawMessage(detailed.details)}
 }
 
-// strictStep takes a step of a strict run through its attempts. A backoff is a wait like any other.
-func (s *scope) strictStep(ctx context.Context, name string, rules *handler, function stepFunction) (replay.Step, error) {
+// takeStep takes a step through its attempts. A backoff is a wait like any other.
+func (s *scope) takeStep(ctx context.Context, name string, rules *handler, function stepFunction) (replay.Step, error) {
 	f := &s.run.flow
 	if rules.isAtMostOnce && (rules.retries() || !s.run.held.IsAtMostOnce) {
 		const text = "the step %q has wrong options: AtMostOnce is for a whole task, whose steps can't have %s"
-		return replay.Step{}, Reject(invalid(text, name, retryOptions))
+		return replay.Step{}, final(invalid(text, name, retryOptions))
 	}
 	work := func(ctx context.Context) (stepOutcome, error) { return s.attempt(ctx, name, rules, function) }
 	for hasFailed := false; ; hasFailed = true {
@@ -181,7 +193,7 @@ func (f *workflow) recordAttempt(ctx context.Context, name string, failure store
 	if !hasRoom {
 		return ErrTooLarge
 	}
-	body := f.claim.about("record").Array("steps", [][]byte{attempt.Timed(took).Body})
+	body := f.claim.about("record").Array("steps", f.claim.held.WithMark(attempt.Timed(took).Body))
 	if err = f.claim.perform(context.WithoutCancel(ctx), body); err == nil {
 		f.locked(func() { f.core.Attempted(name, attempt, value, time.Now()) })
 	}

@@ -31,7 +31,7 @@ func await(
 		return reply, err
 	}
 	if s.step != "" {
-		return reply, Reject(invalid("a job can't wait inside the step %q, whose work would be repeated", s.step))
+		return reply, final(invalid("a job can't wait inside the step %q, whose work would be repeated", s.step))
 	}
 	if err := s.run.checkResumable("wait or call children"); err != nil {
 		return reply, err
@@ -43,7 +43,13 @@ func await(
 	w := &wait{ctx: ctx, scope: s}
 	f.locked(func() {
 		if err = s.admit(ctx); err == nil {
+			err = f.ask()
+		}
+		if err == nil {
 			w.Wait, err = begin(s, f.core, s.branch())
+		}
+		if err == nil {
+			err = s.admitNew(ctx, func() error { return f.core.CheckNewWait(w.Wait) })
 		}
 	})
 	if err == nil {
@@ -61,10 +67,10 @@ func await(
 	return reply, f.refused(err)
 }
 
-func (s *scope) beginWait(ctx context.Context, b *replay.Branch, request *replay.Request) (*replay.Wait, error) {
+func (s *scope) beginWait(ctx context.Context, request *replay.Request) (*replay.Wait, error) {
 	core := s.run.flow.core
 	if request.ShouldYield {
-		if err := s.letOthersReplay(ctx, b, 0, func() bool { return core.IsSure(request) }); err != nil {
+		if err := s.letOthersReplay(ctx, 0, func() bool { return core.IsSure(request) }); err != nil {
 			return nil, err
 		}
 	}
@@ -188,7 +194,7 @@ func (f *workflow) leaveWaits(err error) {
 	var isNeeded bool
 	// The error's methods are users' code.
 	protect(func() error {
-		isNeeded = err == nil || errors.Is(err, ErrSuspended) || f.errors.isUnrecorded(err)
+		isNeeded = err == nil || errors.Is(err, ErrSuspended)
 		return nil
 	}, func(error) {})
 	f.mu.Lock()

@@ -13,7 +13,7 @@ import (
 )
 
 // swapping makes the branch `late` ask for its wait first, except in the run in which the waits are recorded.
-func swapping(together func(context.Context, ...branch) error, wait func(context.Context, string) error) branch {
+func swapping(wait func(context.Context, string) error) branch {
 	var runs atomic.Int64
 	return func(ctx context.Context) error {
 		leader := "late"
@@ -31,53 +31,47 @@ func swapping(together func(context.Context, ...branch) error, wait func(context
 				return wait(ctx, name)
 			}
 		}
-		return together(ctx, named("early"), named("late"))
+		return jobboard.Parallel(ctx, named("early"), named("late"))
 	}
 }
 
 func TestSleepsOfOneNameStayWithTheirBranches(t *testing.T) {
-	inBothKindsOfBranches(t, func(t *testing.T, together func(context.Context, ...branch) error) {
-		body := swapping(together, func(ctx context.Context, name string) error {
-			delay := map[string]time.Duration{"early": time.Second, "late": 30 * 24 * time.Hour}[name]
-			if err := jobboard.Sleep(ctx, "delay", delay); err != nil {
-				return err
-			}
-			return do(ctx, "mail", func() { _ = jobboard.SaveCheckpoint(ctx, name) })
-		})
-		it := newTrial(t, func(ctx context.Context, _ *job) (any, error) { return nil, body(ctx) }, inFormat4(t))
-		handle := it.run(t, nil)
-		it.awaitStep(t, handle, "mail", "done")
-		equal(t, string(must(handle.Job(it.ctx)).Checkpoint), `"early"`)
-		equal(t, it.log.count("ambiguous"), 0)
+	body := swapping(func(ctx context.Context, name string) error {
+		delay := map[string]time.Duration{"early": time.Second, "late": 30 * 24 * time.Hour}[name]
+		if err := jobboard.Sleep(ctx, "delay", delay); err != nil {
+			return err
+		}
+		return do(ctx, "mail", func() { _ = jobboard.SaveCheckpoint(ctx, name) })
 	})
+	it := newTrial(t, func(ctx context.Context, _ *job) (any, error) { return nil, body(ctx) })
+	handle := it.run(t, nil)
+	it.awaitStep(t, handle, "mail", "done")
+	equal(t, string(must(handle.Job(it.ctx)).Checkpoint), `"early"`)
 }
 
-func TestWaitsOfOneNameStayWithTheirBranchesOrWarn(t *testing.T) {
-	for _, differ := range []string{"by signal", "by step", "in nothing"} {
+func TestWaitsOfOneNameStayWithTheirBranches(t *testing.T) {
+	for _, differ := range []string{"by signal", "by step"} {
 		t.Run(differ, func(t *testing.T) {
-			inBothKindsOfBranches(t, func(t *testing.T, together func(context.Context, ...branch) error) {
-				var seen sync.Map
-				signal := func(name string) string { return map[bool]string{true: name, false: "answer"}[differ == "by signal"] }
-				body := swapping(together, func(ctx context.Context, name string) error {
-					if differ == "by step" {
-						_ = do(ctx, "ask "+name, nothing)
-					}
-					value, err := jobboard.WaitFor[string](ctx, "answer", jobboard.SignalName(signal(name)))
-					if earlier, _ := seen.Swap(name, value); earlier != nil && earlier != value && differ != "in nothing" {
-						t.Errorf("%s got %v, and then %q", name, earlier, value)
-					}
-					return err
-				})
-				var runs atomic.Int64
-				it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
-					if err := body(ctx); err != nil || runs.Add(1) == 3 {
-						return nil, err
-					}
-					return nil, jobboard.Retry(0)
-				})
-				must(it.run(t, []string{signal("early"), signal("late")}).Result(it.ctx))
-				equal(t, it.log.count("ambiguous") > 0, differ == "in nothing")
+			var seen sync.Map
+			signal := func(name string) string { return map[bool]string{true: name, false: "answer"}[differ == "by signal"] }
+			body := swapping(func(ctx context.Context, name string) error {
+				if differ == "by step" {
+					_ = do(ctx, "ask "+name, nothing)
+				}
+				value, err := jobboard.WaitFor[string](ctx, "answer", jobboard.SignalName(signal(name)))
+				if earlier, _ := seen.Swap(name, value); earlier != nil && earlier != value {
+					t.Errorf("%s got %v, and then %q", name, earlier, value)
+				}
+				return err
 			})
+			var runs atomic.Int64
+			it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+				if err := body(ctx); err != nil || runs.Add(1) == 3 {
+					return nil, err
+				}
+				return nil, jobboard.Retry(0)
+			})
+			must(it.run(t, []string{signal("early"), signal("late")}).Result(it.ctx))
 		})
 	}
 }
@@ -94,7 +88,7 @@ func TestALoopKeepsItsOrderIfTimeoutsAreComputed(t *testing.T) {
 			}
 		}
 		return values, jobboard.Sleep(ctx, "replay", 0)
-	}, inFormat4(t))
+	})
 	equal(t, must(it.run(t, []string{"vote", "vote"}).Result(it.ctx)), []any{"vote0", "vote1"})
 }
 
@@ -112,38 +106,30 @@ func TestABranchKeepsItsWaitIfAStepIsAddedBeforeIt(t *testing.T) {
 }
 
 func TestWaitsEndWhileAnotherBranchWorks(t *testing.T) {
-	for name, isOld := range map[string]bool{"format 4": true, "format 5": false} {
-		t.Run(name, func(t *testing.T) {
-			inBothKindsOfBranches(t, func(t *testing.T, together func(context.Context, ...branch) error) {
-				var changes []func(*jobboard.Config)
-				if isOld {
-					changes = append(changes, inFormat4(t))
+	inBothKindsOfBranches(t, func(t *testing.T, together func(context.Context, ...branch) error) {
+		begun, waited := make(chan struct{}), make(chan struct{})
+		it := newTrial(t, func(ctx context.Context, job *job) (result any, err error) {
+			if job.CalledBy != nil {
+				return "child", nil
+			}
+			err = together(ctx, func(ctx context.Context) error {
+				return do(ctx, "long", func() { close(begun); <-waited })
+			}, func(ctx context.Context) (err error) {
+				<-begun
+				defer close(waited)
+				if err := errors.Join(jobboard.Sleep(ctx, "nap", 20*time.Millisecond), awaitAny(ctx, "go")); err != nil {
+					t.Error(err)
 				}
-				begun, waited := make(chan struct{}), make(chan struct{})
-				it := newTrial(t, func(ctx context.Context, job *job) (result any, err error) {
-					if job.CalledBy != nil {
-						return "child", nil
-					}
-					err = together(ctx, func(ctx context.Context) error {
-						return do(ctx, "long", func() { close(begun); <-waited })
-					}, func(ctx context.Context) (err error) {
-						<-begun
-						defer close(waited)
-						if err := errors.Join(jobboard.Sleep(ctx, "nap", 20*time.Millisecond), awaitAny(ctx, "go")); err != nil {
-							t.Error(err)
-						}
-						result, err = echo.Call(ctx, "child", nil)
-						return err
-					})
-					return result, err
-				}, changes...)
-				handle := it.run(t, nil)
-				it.awaitStep(t, handle, "go", "pending")
-				is(t, handle.Signal(it.ctx, "go", nil), nil)
-				equal(t, must(handle.Result(it.ctx)), "child")
+				result, err = echo.Call(ctx, "child", nil)
+				return err
 			})
+			return result, err
 		})
-	}
+		handle := it.run(t, nil)
+		it.awaitStep(t, handle, "go", "pending")
+		is(t, handle.Signal(it.ctx, "go", nil), nil)
+		equal(t, must(handle.Result(it.ctx)), "child")
+	})
 }
 
 func TestGoroutinesThatAllWaitSuspendTheJobTogether(t *testing.T) {
@@ -158,41 +144,15 @@ func TestGoroutinesThatAllWaitSuspendTheJobTogether(t *testing.T) {
 }
 
 func TestAFailedStepIsRetriedButNotCountedWhileAnotherGoroutineWaits(t *testing.T) {
-	for name, failure := range map[string]error{"joined": errBoom, "at once": errBoom, "rejected": jobboard.Reject(errBoom)} {
-		t.Run(name, func(t *testing.T) {
-			var tries atomic.Int64
-			it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
-				waited := make(chan error, 1)
-				wait := sync.OnceFunc(func() { go func() { waited <- awaitAny(ctx, "approval") }() })
-				_, err := jobboard.Step(ctx, "ask", func(context.Context) (any, error) {
-					wait()
-					if tries.Add(1) > 1 {
-						return nil, nil
-					}
-					eventually(t, "the wait is recorded", func() bool { return hasSteps(ctx, jobboard.CurrentJob(ctx)) })
-					return nil, failure
-				})
-				if wait(); err != nil && name == "at once" {
-					return nil, err
-				}
-				return nil, errors.Join(err, <-waited)
-			})
-			handle := it.run(t, nil, jobboard.MaxFailures(1))
-			eventually(t, "the first run has ended", func() bool {
-				job := must(handle.Job(it.ctx))
-				equal(t, job.Failures, 0)
-				equal(t, job.LastFailure, "")
-				return job.Suspended != nil
-			})
-			if name == "rejected" {
-				equal(t, suspended(it.ctx, t, handle).Suspended.Count, 1)
-			} else {
-				it.awaitStep(t, handle, "ask", "done")
-			}
-			is(t, handle.Signal(it.ctx, "approval", nil), nil)
-			must(handle.Result(it.ctx))
-		})
-	}
+	var e effects
+	it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
+		return nil, inGoroutines(ctx, func(ctx context.Context) error { return awaitAny(ctx, "approval") },
+			func(ctx context.Context) error { return e.step(ctx, "ask", 1, jobboard.Attempts(2)) })
+	})
+	handle := it.run(t, nil, jobboard.MaxFailures(1))
+	it.awaitStep(t, handle, "ask", "done")
+	is(t, handle.Signal(it.ctx, "approval", nil), nil)
+	must(handle.Result(it.ctx))
 }
 
 func TestASequentialHandlerSuspendsWithOneRequest(t *testing.T) {
@@ -211,19 +171,14 @@ func TestAWaitDoesNotBlockForWorkThatWaitsForIt(t *testing.T) {
 	for name, handler := range map[string]branch{
 		"a lock between branches": func(ctx context.Context) error {
 			var lock sync.Mutex
-			locked := func(ctx context.Context) error { lock.Lock(); defer lock.Unlock(); return awaitAny(ctx, "go") }
-			return jobboard.Parallel(ctx, locked, locked, locked)
-		},
-		"the step that it is in": func(ctx context.Context) (err error) {
-			_, err = jobboard.Step(ctx, "outer", func(context.Context) (any, error) { return nil, awaitAny(ctx, "go") })
-			return err
-		},
-		"a step that hangs": func(ctx context.Context) error {
-			begun, returned := make(chan struct{}), make(chan struct{})
-			defer close(returned)
-			go do(ctx, "given up", func() { close(begun); <-returned })
-			<-begun
-			return awaitAny(ctx, "go")
+			locked := func(name string) branch {
+				return func(ctx context.Context) error {
+					lock.Lock()
+					defer lock.Unlock()
+					return awaitAny(ctx, name, jobboard.SignalName("go"))
+				}
+			}
+			return jobboard.Parallel(ctx, locked("a"), locked("b"), locked("c"))
 		},
 		"a handler that has returned": func(ctx context.Context) error {
 			return do(ctx, "start", func() {
@@ -236,7 +191,6 @@ func TestAWaitDoesNotBlockForWorkThatWaitsForIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			it := newTrial(t, func(ctx context.Context, _ *job) (any, error) { return nil, handler(ctx) })
-			it.worker.SetStepGrace(50 * time.Millisecond)
 			equal(t, suspended(it.ctx, t, it.run(t, nil)).Suspended.Step.Signal, "go")
 		})
 	}

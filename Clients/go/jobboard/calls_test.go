@@ -46,7 +46,10 @@ func TestAChildWinsOrLosesARace(t *testing.T) {
 		if runs.Add(1) > 1 {
 			waits[0], waits[1] = waits[1], waits[0]
 		}
-		index, _ := jobboard.First(ctx, "offers", waits...)
+		index, err := jobboard.First(ctx, "offers", waits...)
+		if err != nil {
+			return nil, err
+		}
 		failed, err := jobboard.First(ctx, "deadline",
 			jobboard.ForTime(time.Now().Add(time.Hour)), jobboard.ForChild(echo.Job("fails"), nil))
 		return fmt.Sprintf("%d %s %d %v", index, result, failed, errors.As(err, new(*jobboard.JobError))), nil
@@ -62,9 +65,11 @@ func TestAChildWinsOrLosesARace(t *testing.T) {
 func TestRacesEndWhileAnotherBranchWorks(t *testing.T) {
 	inBothKindsOfBranches(t, func(t *testing.T, together func(context.Context, ...branch) error) {
 		begun, ended := make(chan struct{}), make(chan int, 2)
+		var races atomic.Int32
 		racing := func(ctx context.Context) error {
 			<-begun
-			index, err := jobboard.First(ctx, "race", jobboard.ForSignal("never", nil), jobboard.ForDuration(time.Millisecond))
+			name := fmt.Sprint("race ", races.Add(1))
+			index, err := jobboard.First(ctx, name, jobboard.ForSignal("never", nil), jobboard.ForDuration(time.Millisecond))
 			ended <- index
 			return err
 		}
@@ -209,12 +214,6 @@ func TestMistakesWithRacesAndContinuingTrashTheJob(t *testing.T) {
 		"is empty":        first(jobboard.Wait{}),
 		"needs a pointer": first(jobboard.ForSignal("a", "")),
 		"on one board":    first(child("a"), child("b")),
-		"no such wait any more": func(ctx context.Context) error {
-			if len(jobboard.CurrentJob(ctx).Steps) == 0 {
-				return first(jobboard.ForDuration(0))(ctx)
-			}
-			return first(jobboard.ForSignal("a", nil))(ctx)
-		},
 		"inside the step": func(ctx context.Context) error {
 			_, err := jobboard.Step(ctx, "s", func(ctx context.Context) (any, error) { return nil, echo.ContinueWith(ctx, 1) })
 			return err
@@ -232,15 +231,4 @@ func TestMistakesWithRacesAndContinuingTrashTheJob(t *testing.T) {
 			equal(t, job.Failures, 0)
 		})
 	}
-}
-
-func TestRacesAndContinuingNeedFormat5(t *testing.T) {
-	it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
-		_, race := jobboard.First(ctx, "race", jobboard.ForChild(echo.Job(nil), nil))
-		again := jobboard.ContinueWith(ctx, 1)
-		return errors.Is(race, jobboard.ErrUnsupported) && errors.Is(again, jobboard.ErrUnsupported), nil
-	}, inFormat4(t))
-	handle := it.run(t, nil)
-	equal(t, must(handle.Result(it.ctx)), true)
-	equal(t, len(collect(it.client.Steps(it.ctx, handle.UUID))), 0)
 }

@@ -26,7 +26,7 @@ type Mismatch struct {
 	Reason string // What differs, for people.
 }
 
-// Check replays the unfinished strict jobs of the worker's boards with its handlers, and returns those that it would hold,
+// Check replays the unfinished jobs of the worker's boards with its handlers, and returns those that it would hold,
 // or whose handlers fail or panic before the end of their recorded steps.
 // Call it before a deployment. It needs only the role read, and claims nothing.
 //
@@ -43,7 +43,7 @@ func (w *Worker) Check(ctx context.Context) (found []Mismatch, err error) {
 			if err != nil {
 				return found, err
 			}
-			if listed.OmittedSteps == 0 || !w.handler(listed.Name).isStrictFor(listed) {
+			if (listed.OmittedSteps == 0 && !listed.hasOwnSteps()) || w.handler(listed.Name) == nil {
 				continue
 			}
 			job, err := client.jobWithValues(ctx, listed.UUID)
@@ -111,10 +111,9 @@ func (w *Worker) CheckListing(ctx context.Context, listing []byte) (found []Mism
 
 // checkJob adds the job to those that were found, if a run would hold or break it.
 func (w *Worker) checkJob(ctx context.Context, job *JobInfo, found []Mismatch) ([]Mismatch, error) {
-	if len(job.Steps) == 0 || job.State == Complete || !w.handler(job.Name).isStrictFor(job) {
+	if (len(job.Steps) == 0 && !job.hasOwnSteps()) || job.State == Complete || w.handler(job.Name) == nil {
 		return found, nil
 	}
-	job.StepsVersion = 3
 	loop := &workerLoop{
 		worker: w, config: &w.config, cluster: w.client.cluster, log: slog.New(slog.NewTextHandler(io.Discard, nil)),
 		session: &session{}, isCheck: true, base: transport.WithoutWrites(ctx), claims: context.Background(),

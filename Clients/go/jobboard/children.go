@@ -13,7 +13,7 @@ import (
 
 // Call posts a child of the handler's job, and returns its result, or [ErrSuspended] until it has ended.
 // If the child is trashed, the error is a [*JobError], which trashes this job if the handler returns it.
-// If its result doesn't fit R, returning the error leaves this job to a worker with other code, for up to an hour.
+// If its result doesn't fit R, this job is held.
 // Trashing this job cancels the child, unless that has the option [Detach] or another job waits for it.
 func Call[R any](ctx context.Context, name string, job NewJob) (result R, err error) {
 	results, err := callChildren[R](ctx, name, []NewJob{job}, false)
@@ -26,7 +26,7 @@ func Call[R any](ctx context.Context, name string, job NewJob) (result R, err er
 // CallAll calls children side by side, as the steps "NAME[0]", "NAME[1]" and so on. When all have ended, it returns their
 // results in the order of the jobs, or the error of the first step that has failed.
 //
-// From format 5, a later run recognises each child by its name and details, so the jobs may come from a map.
+// A later run recognises each child by its name and details, so the jobs may come from a map.
 func CallAll[R any](ctx context.Context, name string, jobs []NewJob) ([]R, error) {
 	return callChildren[R](ctx, name, jobs, true)
 }
@@ -35,7 +35,7 @@ func callChildren[R any](ctx context.Context, name string, jobs []NewJob, isList
 	trace := traceOfChildren(ctx)
 	reply, err := await(ctx, "child", func(s *scope, core *replay.Core, b *replay.Branch) (*replay.Wait, error) {
 		if isSure := func() bool { return core.IsSureOfList(name, len(jobs)) }; isList && !isSure() {
-			if err := s.letOthersReplay(ctx, b, core.BranchGrace, isSure); err != nil {
+			if err := s.letOthersReplay(ctx, core.BranchGrace, isSure); err != nil {
 				return nil, err
 			}
 		}
@@ -80,14 +80,11 @@ func (j NewJob) digest() string {
 // childStep takes the child, and the job that calls it.
 func childStep(child *NewJob, caller *JobInfo, trace string) replay.NewStep {
 	board := cmp.Or(child.board, caller.Board)
-	step := replay.NewStep{Kind: "child", Board: board}
-	if caller.hasFormat5() {
-		step.Digest = child.digest()
-	}
+	step := replay.NewStep{Kind: "child", Board: board, Digest: child.digest()}
 	step.AddJob = func(body jsontext.Object) (jsontext.Object, error) {
 		job := *child
 		job.fields.UUID = cmp.Or(job.fields.UUID, wire.NewUUID())
-		encoded, err := job.encode(board, trace, caller.hasFormat5())
+		encoded, err := job.encode(board, trace)
 		return body.Flag("detach", job.isDetached).Raw("job", encoded), cmp.Or(err, checkBoard(board))
 	}
 	return step
@@ -118,7 +115,7 @@ func (f *workflow) resolve(ctx context.Context, steps []replay.Step) error {
 		}
 		if step.IsReferenced {
 			if jsontext.IsNull(read[step.Name].Value) {
-				return Reject(newError(ErrNotFound, "the result of the step %q is no longer kept", step.Name))
+				return final(newError(ErrNotFound, "the result of the step %q is no longer kept", step.Name))
 			}
 			steps[i].Value = read[step.Name].Value
 		}

@@ -22,6 +22,8 @@ type claim struct {
 	job  *JobInfo
 	// held is the job as the worker's core knows it.
 	held worker.Job
+	// hasUnrecordedErrors is that of [replay.Claim].
+	hasUnrecordedErrors bool
 	// ctx ends when the handler should stop.
 	ctx    context.Context
 	cancel context.CancelCauseFunc
@@ -31,15 +33,14 @@ type claim struct {
 	isLast atomic.Bool
 	// hasNoHookAbove is set after the time limit, once the job's callers are known to have no OnTrash job.
 	hasNoHookAbove atomic.Bool
-	// returned is the result of a strict child. It is set before the run counts as ended.
+	// returned is the result of a child. It is set before the run counts as ended.
 	returned []byte
 }
 
 func (j *JobInfo) forCore() worker.Job {
 	return worker.Job{
 		Board: j.Board, UUID: j.UUID, Name: j.Name, Fence: j.Fence, MaxRun: j.MaxRun.Duration(), MaxFailures: j.MaxFailures,
-		CountedFailures: j.countedFailures(), Signals: len(j.Signals), HasFormat5: j.hasFormat5(),
-		IsInGroup: j.Group != "",
+		CountedFailures: j.countedFailures(), Signals: len(j.Signals), IsInGroup: j.Group != "",
 	}
 }
 
@@ -97,12 +98,16 @@ func (c *claim) failures() int {
 // recordResult also stores the result of a step that has ended after its job was trashed.
 func (c *claim) recordResult(ctx context.Context, result replay.NewStep) error {
 	steps := [][]byte{result.Body}
-	err := c.perform(ctx, c.about("record").Array("steps", steps))
-	if err != nil && c.job.hasFormat5() && (errors.Is(err, ErrClaimLost) || context.Cause(c.ctx) == ErrClaimLost) {
+	marked := steps
+	if result.Kind == "error" {
+		marked = c.held.WithMark(result.Body)
+	}
+	err := c.perform(ctx, c.about("record").Array("steps", marked))
+	if err != nil && (errors.Is(err, ErrClaimLost) || context.Cause(c.ctx) == ErrClaimLost) {
 		// The work is done, so the job's compensation and its next run must know of it.
 		if refusal := c.windUp(ctx, jsontext.Object{}.Array("steps", steps)); refusal.Has(wire.TooLarge) {
 			err = errors.Join(err, refusal.Public())
-		} else if refusal == nil && c.held.IsStrict && c.job.CalledBy != nil {
+		} else if refusal == nil && c.job.CalledBy != nil {
 			// If this was the child's last step, it can return its result, which its caller's compensation needs.
 			return nil
 		}

@@ -7,9 +7,9 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/handling"
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 	"jobboard.example/jobboard.git/Clients/go/internal/transport"
@@ -33,8 +33,6 @@ type cluster struct {
 	*transport.Cluster
 	traceparent func(context.Context) string
 	results     results
-	// markRefused is when a node last refused the mark of a default limit.
-	markRefused atomic.Pointer[time.Time]
 	// mergedTasks has the names of the tasks whose constant key has been warned of.
 	mergedTasks sync.Map
 }
@@ -90,7 +88,7 @@ type Posted struct {
 }
 
 // Post posts up to 4,096 jobs, or 4 MiB, to one board: all or none. To make a job wait for an earlier one of the same
-// call, give that one a [UUID]. A strict handler can post and signal only inside a [Step].
+// call, give that one a [UUID]. A workflow can post and signal only inside a [Step].
 func (c *Client) Post(ctx context.Context, jobs ...NewJob) ([]Posted, error) {
 	return c.post(ctx, "", jobs)
 }
@@ -109,11 +107,7 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 	if len(jobs) == 0 {
 		return nil, nil
 	}
-	areNamed := true
-	for i := range jobs {
-		areNamed = areNamed && (jobs[i].fields.UUID != "" || jobs[i].fields.Key != nil)
-	}
-	if err := checkEffect(ctx, key != "" || areNamed); err != nil {
+	if err := handling.CheckPost(ctx); err != nil {
 		return nil, err
 	}
 	board := cmp.Or(jobs[0].board, c.board)
@@ -137,14 +131,12 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 			op.NeedsKey = op.NeedsKey || rule != ConflictSame
 		}
 	}
-	if err := c.cluster.withMarks(key != "" || !op.NeedsKey, func(isMarked bool) (err error) {
-		if op.Body, err = postBody(jobs, posted, board, trace, isMarked); err != nil {
-			return err
-		}
-		op.Outcome = c.cluster.Post(ctx, &op, key)
-		return op.Err.Public()
-	}); err != nil {
+	var err error
+	if op.Body, err = postBody(jobs, posted, board, trace); err != nil {
 		return nil, err
+	}
+	if op.Outcome = c.cluster.Post(ctx, &op, key); op.Err != nil {
+		return nil, op.Err.Public()
 	}
 	// After a failure, an exchange that others share may still need it.
 	postBuffers.Put(op.Body)
@@ -190,16 +182,16 @@ func (c *Client) warnIfMerged(job *NewJob, details []byte) {
 var postBuffers transport.Buffers
 
 // postBody gives each job without a UUID the one that it has in posted, if any.
-func postBody(jobs []NewJob, posted []Posted, board, trace string, isMarked bool) (body []byte, err error) {
+func postBody(jobs []NewJob, posted []Posted, board, trace string) (body []byte, err error) {
 	object := jsontext.Object(postBuffers.Get(jobs[0].room() + len(board) + len(trace) + 80))
 	object = object.String("action", "post").String("board", board)
 	if len(jobs) == 1 {
-		object, err = jobs[0].addTo(object.Open("job"), board, posted[0].UUID, trace, isMarked)
+		object, err = jobs[0].addTo(object.Open("job"), board, posted[0].UUID, trace)
 		return object.Close().End(), cmp.Or(err, checkBoard(board))
 	}
 	items := make([][]byte, len(jobs))
 	for i := range jobs {
-		item, err := jobs[i].addTo(make(jsontext.Object, 0, jobs[i].room()+len(trace)), board, posted[i].UUID, trace, isMarked)
+		item, err := jobs[i].addTo(make(jsontext.Object, 0, jobs[i].room()+len(trace)), board, posted[i].UUID, trace)
 		if err != nil {
 			return nil, err
 		}
@@ -238,7 +230,10 @@ func (c *Client) SignalKey(ctx context.Context, key, name string, value any) err
 
 func (c *Client) signal(ctx context.Context, by, job, name string, value any) error {
 	data, err := encodeValue(value, "the signal's value")
-	if err = cmp.Or(err, checkName(name), checkBoard(c.board), checkEffect(ctx, false)); err != nil {
+	if err = cmp.Or(err, checkName(name), checkBoard(c.board)); err != nil {
+		return err
+	}
+	if err := handling.CheckPost(ctx); err != nil {
 		return err
 	}
 	body := jsontext.Object{}.String("action", "signal").String("board", c.board).String(by, job).String("name", name)

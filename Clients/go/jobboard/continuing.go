@@ -12,14 +12,14 @@ var errContinued = fmt.Errorf("%w for its next round", ErrSuspended)
 // id, key, callers, [OnTrash] job and the signals that it has not received. Children that it still waits for are cancelled.
 //
 // The handler should return the error, which matches [ErrSuspended]. Steps that are running end first, and no other starts.
-// It can't be used inside a step, or after [FollowUp]. It needs a cluster of format 5, and otherwise gives [ErrUnsupported].
+// It can't be used inside a step, or after [FollowUp].
 func ContinueWith(ctx context.Context, details any) error {
 	s, err := handlerScope(ctx, "ContinueWith")
 	if err != nil {
 		return err
 	}
 	if s.step != "" {
-		return Reject(invalid("a job can't continue inside the step %q; do so afterwards", s.step))
+		return final(invalid("a job can't continue inside the step %q; do so afterwards", s.step))
 	}
 	if err := s.run.checkResumable("continue"); err != nil {
 		return err
@@ -31,17 +31,14 @@ func ContinueWith(ctx context.Context, details any) error {
 	if err := s.admit(ctx); err != nil {
 		return err
 	}
-	if err := f.core.NeedFormat5("ContinueWith"); err != nil {
-		return f.refused(err)
-	}
 	if problem != nil {
-		return Reject(problem)
+		return final(problem)
 	}
-	if err := s.letOthersReplay(ctx, s.branch(), 0, f.core.IsReplayed); err != nil {
+	if err := s.letOthersReplay(ctx, 0, f.core.IsReplayed); err != nil {
 		return err
 	}
 	if len(f.followUps) > 0 {
-		return Reject(invalid("a job can't continue after FollowUp, since those jobs would be lost; post them in a step"))
+		return final(invalid("a job can't continue after FollowUp, since those jobs would be lost; post them in a step"))
 	}
 	f.continuation = &data
 	for _, w := range f.blocked {
@@ -53,7 +50,7 @@ func ContinueWith(ctx context.Context, details any) error {
 // ContinueWith starts the handler's job again, which must be a job of the task; see [ContinueWith].
 func (t Task[D, R]) ContinueWith(ctx context.Context, details D) error {
 	if job := CurrentJob(ctx); job != nil && job.Name != t.name {
-		return Reject(invalid("a job of the task %q can't continue as one of %q", job.Name, t.name))
+		return final(invalid("a job of the task %q can't continue as one of %q", job.Name, t.name))
 	}
 	return ContinueWith(ctx, details)
 }

@@ -99,33 +99,14 @@ func TestAClaimIsNoStrayWhileARequestThatMayBringItIsInFlight(t *testing.T) {
 
 func TestOnlyAnOpenStepOfAJobWithOnTrashHoldsUpItsCompensation(t *testing.T) {
 	holdsUp := func(hook *NewJob, hasOpenStep bool) bool {
-		f := &workflow{claim: &claim{job: &JobInfo{OnTrash: hook}}, core: replay.New(replay.Claim{}, 0)}
+		f := &workflow{claim: &claim{job: &JobInfo{OnTrash: hook}}, core: replay.New(replay.Claim{})}
 		if hasOpenStep {
-			f.core.RunStep(&f.root.own, "charge", "", time.Time{})
+			f.core.RunStep(&f.root.own, "charge", time.Time{})
 		}
 		return f.holdsUpCompensation()
 	}
 	got := []bool{holdsUp(&NewJob{}, true), holdsUp(nil, true), holdsUp(&NewJob{}, false)}
 	expect.Equal(t, got, []bool{true, false, false})
-}
-
-func TestALostChildReportsItsEndForItsCallersCompensation(t *testing.T) {
-	for _, caller := range []*JobLink{nil, {}} {
-		f := &workflow{claim: &claim{job: &JobInfo{StepsVersion: 2, CalledBy: caller}}, isUnreported: true}
-		expect.Equal(t, f.owesEnd(), caller != nil)
-	}
-}
-
-func TestAWorkerWithAStrictTaskReportsTheEndOfEveryLostRun(t *testing.T) {
-	f := &workflow{claim: &claim{job: &JobInfo{StepsVersion: 3}}, isUnreported: true}
-	expect.Equal(t, f.owesEnd(), true)
-}
-
-func TestARunEndsAtItsMaxRunWhateverItsTimeLimit(t *testing.T) {
-	for limit, want := range map[time.Duration]time.Duration{-1: time.Hour, 0: time.Hour, time.Minute: time.Minute} {
-		expect.Equal(t, shortestLimit(time.Hour, limit), want)
-	}
-	expect.Equal(t, shortestLimit(0, -1), time.Duration(0))
 }
 
 func TestEveryFieldOfAnErrorReachesTheCaller(t *testing.T) {

@@ -78,28 +78,15 @@ func TestAJobOfAnotherServiceIsLeftToItWithoutADelay(t *testing.T) {
 	equal(t, must(foreign.Result(ctx)), "echo")
 }
 
-func TestAnUnknownJobIsDelayedOnAClusterThatRefusesNames(t *testing.T) {
-	for status, refusal := range map[int]string{
-		http.StatusBadRequest: `"invalid_argument", "key": "operations[1].names"`, http.StatusNotImplemented: `"unsupported"`,
-	} {
-		ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
-			body := must(io.ReadAll(r.Body))
-			r.Body = io.NopCloser(bytes.NewReader(body))
-			if !bytes.Contains(body, []byte(`"names"`)) {
-				node.ServeHTTP(w, r)
-				return
-			}
-			w.WriteHeader(status)
-			io.WriteString(w, `{"error": {"code": `+refusal+`, "outcome": "not_applied", "message": "no"}}`)
-		}))
-		own := must(jobboard.NewTask[any, any]("own").Post(ctx, client, nil))
-		foreign := must(echo.Post(ctx, client, nil))
-		stop := startFor(t, client, "own", returning[any]("own"))
-		eventually(t, "the delay", func() bool { return !must(foreign.Job(ctx)).NotBefore.IsZero() })
-		must(own.Result(ctx))
-		equal(t, []int{must(foreign.Job(ctx)).Failures, must(own.Job(ctx)).Failures}, []int{0, 0})
-		stop()
-	}
+func TestAnUnknownJobIsDelayedIfTheClusterRefusesTheWorkersNames(t *testing.T) {
+	const refusal = `{"code": "invalid_argument", "key": "operations[1].names", "outcome": "not_applied", "message": "no"}`
+	ctx, client := setUp(t, refusing(t, `"names"`, http.StatusBadRequest, refusal))
+	own := must(jobboard.NewTask[any, any]("own").Post(ctx, client, nil))
+	foreign := must(echo.Post(ctx, client, nil))
+	startFor(t, client, "own", returning[any]("own"))
+	eventually(t, "the delay", func() bool { return !must(foreign.Job(ctx)).NotBefore.IsZero() })
+	must(own.Result(ctx))
+	equal(t, []int{must(foreign.Job(ctx)).Failures, must(own.Job(ctx)).Failures}, []int{0, 0})
 }
 
 func TestAJobThatHasPolledForLongStillGetsItsHourAndKeepsItsCheckpoint(t *testing.T) {
@@ -116,9 +103,7 @@ func TestAJobThatHasPolledForLongStillGetsItsHourAndKeepsItsCheckpoint(t *testin
 		return job
 	}
 	wake := func() { administer(t, client, "/jobs/"+handle.UUID+"/set", `{"not_before": "2000-01-01T00:00:00Z"}`) }
-	var steps atomic.Int64
 	poll := func(ctx context.Context, _ string) (any, error) {
-		must(jobboard.Step(ctx, "once", counting(&steps)))
 		switch job := jobboard.CurrentJob(ctx); {
 		case job.Claims < maxPolls:
 			return nil, jobboard.Retry(0)
@@ -142,30 +127,7 @@ func TestAJobThatHasPolledForLongStillGetsItsHourAndKeepsItsCheckpoint(t *testin
 
 	startFor(t, client, "echo", poll)
 	wake()
-	equal(t, []any{must(handle.Result(ctx)), steps.Load()}, []any{[]any{"row 7", false}, int64(1)})
-}
-
-func TestAStoredValueThatDoesNotFitIsCountedToo(t *testing.T) {
-	ctx, handle := runOne(t, func(ctx context.Context, job *job) (any, error) {
-		if job.Claims == 1 {
-			must(jobboard.Step(ctx, "s", func(context.Context) (string, error) { return "text", nil }))
-			return nil, jobboard.Retry(0)
-		}
-		is(t, jobboard.SaveCheckpoint(ctx, 7), nil)
-		return jobboard.Step(ctx, "s", counting(nil))
-	})
-	eventually(t, "the record", func() bool { return bytes.Contains(must(handle.Job(ctx)).Checkpoint, []byte("$misfit")) })
-	contains(t, string(must(handle.Job(ctx)).Checkpoint), `{"count":1,"claims":2}`, `"$checkpoint":7`)
-}
-
-func TestDetailsOfAPlainPostThatDoNotFitFailUpToTheJobsLimit(t *testing.T) {
-	t.Parallel()
-	ctx, client := setUp(t)
-	startFor(t, client, "echo", returning[int](nil))
-	marked := jobboard.UUID("3fa85f64-5717-4562-b3fc-2c963f3fa85f")
-	job := trashed(ctx, t, must(echo.Post(ctx, client, "text", marked, jobboard.MaxFailures(1))))
-	equal(t, job.Failures, 1)
-	contains(t, job.LastFailure, "can't read the details")
+	equal(t, must(handle.Result(ctx)), []any{"row 7", false})
 }
 
 func TestAnOutcomeThatIsTooLargeForTheCheckpointWaitsForItsQuotaInTheWorker(t *testing.T) {

@@ -5,12 +5,11 @@
 //
 // In a handler, [Step], [Sleep], [WaitFor], [Call], [First] and [Parallel] make a workflow that survives its worker.
 // [ContinueWith] starts it again, and [HasVersion] lets its code change while jobs wait.
-// [WorkerConfig.Strict] gives steps their own retries, and [Worker.Check] tries new code on the jobs that wait.
+// [StepWith] gives a step its own retries, and [Worker.Check] tries new code on the jobs that wait.
 // [ReportProgress], [SaveCheckpoint], [FollowUp] and [Parents] also take the handler's context.
 //
 // Values travel as JSON, by the rules of [encoding/json], with three exceptions. HTML is not escaped, a string that is not
 // UTF-8 is refused, and a number in an interface is decoded as an [encoding/json.Number], so that it keeps its digits.
 //
-// The cluster must have format 4. [First] and [ContinueWith] need format 5, and strict tasks format 6. An older one gives
-// [ErrUnsupported], or leaves strict jobs waiting.
+// A cluster that is older than format 6 gives [ErrUnsupported].
 package jobboard

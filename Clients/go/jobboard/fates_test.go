@@ -1,11 +1,9 @@
 package jobboard_test
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -67,9 +65,9 @@ func TestCompensationSeesTheStepThatACancelHasMet(t *testing.T) {
 	}
 }
 
-func TestOnlyAWorkflowReportsThatItsEndingCameTooLate(t *testing.T) {
-	for want, options := range [][]jobboard.Option{nil, {jobboard.OnTrash(refund.Job(nil))}} {
-		t.Run(fmt.Sprint(want), func(t *testing.T) {
+func TestARunReportsThatItsEndingCameTooLate(t *testing.T) {
+	for i, options := range [][]jobboard.Option{nil, {jobboard.OnTrash(refund.Job(nil))}} {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			var reports atomic.Int64
 			var it *trial
 			cancelled := make(chan error)
@@ -86,7 +84,7 @@ func TestOnlyAWorkflowReportsThatItsEndingCameTooLate(t *testing.T) {
 			it.run(t, nil, options...)
 			is(t, <-cancelled, nil)
 			it.stop()
-			equal(t, reports.Load() > 0, want > 0)
+			equal(t, reports.Load() > 0, true)
 		})
 	}
 }
@@ -116,19 +114,17 @@ func TestARestoreReopensOnlyTheErrorsThatHaveEndedTheJob(t *testing.T) {
 			return "paid", map[bool]error{false: jobboard.Reject(errBoom)}[isRestored.Load()]
 		}
 		_, handled := echo.Call(ctx, "card", nil)
-		_, children := jobboard.CallAll[any](ctx, "parts", []jobboard.NewJob{echo.Job(1), echo.Job(2)})
-		limit := map[bool]time.Duration{true: time.Hour}[isRestored.Load()]
-		approval := awaitAny(ctx, "approval", jobboard.WaitTimeout(limit))
-		if err := errors.Join(children, approval, do(ctx, "invoice", nothing)); err != nil {
+		_, err := jobboard.CallAll[any](ctx, "parts", []jobboard.NewJob{echo.Job(1), echo.Job(2)})
+		if err != nil {
 			return nil, fmt.Errorf("wrapped: %w", err)
 		}
 		return errors.As(handled, new(*jobboard.JobError)), nil
 	})
 	handle := it.run(t, nil)
-	trashed(it.ctx, t, handle)
+	steps := trashed(it.ctx, t, handle).Steps
+	equal(t, []bool{steps[0].Unhandled, steps[1].Unhandled, steps[2].Unhandled}, []bool{false, true, true})
 	isRestored.Store(true)
-	is(t, it.client.Restore(it.ctx, handle.UUID, jobboard.RestoreOptions{}), nil)
-	is(t, handle.Signal(it.ctx, "approval", nil), nil)
+	is(t, it.client.Restore(it.ctx, handle.UUID, jobboard.RestoreOptions{KeepSteps: true}), nil)
 	equal(t, must(handle.Result(it.ctx)), true)
 }
 
@@ -139,8 +135,8 @@ func TestTheWarningsOfARestoreAndAPurgeAreLogged(t *testing.T) {
 		}
 		_, child := echo.Call(ctx, "child", nil)
 		_, err := jobboard.Step(ctx, "declined", func(context.Context) (any, error) { return nil, jobboard.Keep(errBoom) })
-		return nil, errors.Join(child, err)
-	})
+		return nil, jobboard.Reject(errors.Join(child, err))
+	}, withoutRecordedErrors(t, func() bool { return true }))
 	handle := it.run(t, nil)
 	trashed(it.ctx, t, handle)
 	it.stop()
@@ -167,44 +163,6 @@ func TestOnlyTheDefaultLimitCountsFromTheLastNewStep(t *testing.T) {
 	equal(t, trashed(it.ctx, t, must(echo.Post(it.ctx, it.client, nil, jobboard.MaxFailures(20)))).Failures, 20)
 }
 
-func TestAnOlderNodeGetsJobsWithoutTheMarkOfTheDefault(t *testing.T) {
-	const mark = "max_failures_is_default"
-	for name, send := range map[string]func(context.Context, *jobboard.Client, jobboard.NewJob) error{
-		"Post": func(ctx context.Context, c *jobboard.Client, job jobboard.NewJob) error {
-			_, err := c.Post(ctx, job)
-			return err
-		},
-		"PostOnce": func(ctx context.Context, c *jobboard.Client, job jobboard.NewJob) error {
-			_, err := c.PostOnce(ctx, c.Board(), job)
-			return err
-		},
-		"SetSchedule": func(ctx context.Context, c *jobboard.Client, job jobboard.NewJob) error {
-			_, err := c.SetSchedule(ctx, "daily", jobboard.Schedule{Job: job, Every: 24 * time.Hour})
-			return err
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			var marked atomic.Int64
-			ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
-				// The node refuses this key as an older one refuses the mark.
-				body := bytes.ReplaceAll(must(io.ReadAll(r.Body)), []byte(mark), []byte("old."+mark))
-				if bytes.Contains(body, []byte(mark)) {
-					marked.Add(1)
-				}
-				r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
-				node.ServeHTTP(w, r)
-			}))
-			job := echo.Job(nil, jobboard.MaxFailures(3), jobboard.OnTrash(echo.Job(nil)))
-			is(t, send(ctx, client, job), nil)
-			refused := marked.Load()
-			is(t, send(ctx, client, job), nil)
-			equal(t, refused > 0 && marked.Load() == refused, true)
-			equal(t, bytes.Contains(must(job.MarshalJSON()), []byte(mark)), false)
-		})
-	}
-}
-
 func TestChildrenBeyondAQuotaAreReportedButNotEachTime(t *testing.T) {
 	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
 		if job.CalledBy != nil {
@@ -221,39 +179,6 @@ func TestChildrenBeyondAQuotaAreReportedButNotEachTime(t *testing.T) {
 	// 8, 4 and 2 children were refused.
 	warnings := it.log.count("memory or quota")
 	equal(t, 0 < warnings && warnings < 3, true)
-}
-
-func TestARestoreCallsAChildAgainIfItsCallerGaveUpAfterPlainSteps(t *testing.T) {
-	for name, want := range map[string]string{"gives up": "label", "a step fails": "none", "waits": "none"} {
-		t.Run(name, func(t *testing.T) {
-			var isRepaired atomic.Bool
-			it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
-				if job.Details != nil {
-					return "label", jobboard.Reject(map[bool]error{false: errBoom}[isRepaired.Load()])
-				}
-				label, err := echo.Call(ctx, "label", "child")
-				if !errors.As(err, new(*jobboard.JobError)) {
-					return label, err
-				}
-				err = do(ctx, "tell", nothing)
-				if name == "waits" {
-					err = jobboard.Sleep(ctx, "nap", 0)
-				}
-				if err != nil || isRepaired.Load() {
-					return "none", err
-				}
-				if name == "a step fails" {
-					_, _ = jobboard.Step(ctx, "invoice", func(context.Context) (any, error) { return nil, errBoom })
-				}
-				return nil, jobboard.Reject(errors.New("no label"))
-			})
-			handle := it.run(t, nil)
-			trashed(it.ctx, t, handle)
-			isRepaired.Store(true)
-			is(t, it.client.Restore(it.ctx, handle.UUID, jobboard.RestoreOptions{}), nil)
-			equal(t, must(handle.Result(it.ctx)), want)
-		})
-	}
 }
 
 func TestAChildsTimeLimitWaitsForItsHandlerOnlyBelowACompensation(t *testing.T) {
@@ -328,14 +253,17 @@ func TestCallersAreReadOnceIfAChildHasTheIDOfAPurgedOne(t *testing.T) {
 	}
 }
 
-func TestAStepThatSucceedsAfterTheTimeLimitIsKeptWithAWarning(t *testing.T) {
-	var charges atomic.Int64
-	it := newTrial(t, func(context.Context, *job) (any, error) { return nil, nil })
-	slow := jobboard.NewTask[any, any]("slow")
-	slow.Handle(it.worker, func(ctx context.Context, _ *job) (any, error) {
-		return nil, do(ctx, "charge", func() { charges.Add(1); <-ctx.Done() })
-	}, jobboard.TimeLimit(200*time.Millisecond), jobboard.Backoff(0, 0))
-	start(t, it.worker)
-	must(must(slow.Post(it.ctx, it.client, nil)).Result(it.ctx))
-	equal(t, []any{charges.Load(), it.log.count("may count as done")}, []any{int64(1), 1})
+func TestAStepThatSucceedsAfterTheGracePeriodIsKeptWithAWarning(t *testing.T) {
+	t.Parallel()
+	var log logBook
+	ctx, client := setUp(t, log.attach)
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{TTL: timeout, Grace: -1})
+	echo.Handle(worker, func(ctx context.Context, _ *job) (any, error) {
+		return nil, do(ctx, "charge", func() { stop(); <-ctx.Done() })
+	})
+	handle := must(echo.Post(ctx, client, nil))
+	is(t, worker.Run(running), nil)
+	equal(t, []any{must(handle.Job(ctx)).Steps[0].State, log.count("may count as done")}, []any{"done", 1})
 }

@@ -42,7 +42,7 @@ func ForChild(job NewJob, into any) Wait {
 //
 // If a trashed child wins, the error is a [*JobError]; if a signal of the wrong type does, [ErrSignalType]. Without a
 // winner, the index is -1. The steps are "NAME[0]", "NAME[1]" and so on, and a name that is used again gets a number, as with
-// [Sleep]. It needs a cluster of format 5, and otherwise fails with [ErrUnsupported].
+// [Sleep].
 func First(ctx context.Context, name string, waits ...Wait) (int, error) {
 	trace := traceOfChildren(ctx)
 	reply, err := await(ctx, replay.RaceKind, func(s *scope, core *replay.Core, b *replay.Branch) (*replay.Wait, error) {
@@ -52,11 +52,10 @@ func First(ctx context.Context, name string, waits ...Wait) (int, error) {
 				members[i] = childStep(&waits[i].job, s.run.job, trace)
 			}
 		}
-		request, err := core.AskRace(b, name, members, checkRace(waits, s.run.job.Board))
-		if err != nil {
-			return nil, s.run.flow.refused(err)
+		if err := checkRace(waits, s.run.job.Board); err != nil {
+			return nil, final(err)
 		}
-		return s.beginWait(ctx, b, request)
+		return s.beginWait(ctx, core.AskRace(b, name, members))
 	})
 	if err != nil {
 		return -1, err

@@ -38,17 +38,17 @@ func FollowUp(ctx context.Context, jobs ...NewJob) error {
 		return err
 	}
 	if s.step != "" {
-		return Reject(invalid("a follow-up in the step %q would be lost when a run skips it; add it afterwards", s.step))
+		return final(invalid("a follow-up in the step %q would be lost when a run skips it; add it afterwards", s.step))
 	}
 	r := s.run
 	trace := r.loop.cluster.trace(ctx)
 	traced := make([]NewJob, len(jobs))
 	for i, job := range jobs {
 		if job.board != "" && job.board != r.job.Board {
-			return Reject(invalid("a follow-up must be on the board %s, but %s is on %s", r.job.Board, job.Name(), job.board))
+			return final(invalid("a follow-up must be on the board %s, but %s is on %s", r.job.Board, job.Name(), job.board))
 		}
-		if _, err := job.encode(r.job.Board, trace, false); err != nil {
-			return Reject(err)
+		if _, err := job.encode(r.job.Board, trace); err != nil {
+			return final(err)
 		}
 		traced[i] = job
 		if !job.hasTrace {
@@ -102,7 +102,7 @@ func Parents(ctx context.Context) iter.Seq2[*JobInfo, error] {
 		})
 		if errors.Is(err, ErrNotFound) {
 			// The board has forgotten one of them.
-			err = Reject(err)
+			err = final(err)
 		}
 		if err != nil {
 			yield(nil, err)
@@ -112,12 +112,9 @@ func Parents(ctx context.Context) iter.Seq2[*JobInfo, error] {
 
 // followUpsOf takes jobs that are known to be valid.
 func followUpsOf(jobs []NewJob) (all []worker.FollowUp) {
-	for i, job := range jobs {
-		encode := func(isMarked bool) []byte {
-			data, _ := jobs[i].encode("", "", isMarked)
-			return data
-		}
-		all = append(all, worker.FollowUp{Encode: encode, HasKey: job.fields.Key != nil, HasParents: len(job.fields.After) > 0})
+	for _, job := range jobs {
+		body, _ := job.encode("", "")
+		all = append(all, worker.FollowUp{Body: body, HasKey: job.fields.Key != nil, HasParents: len(job.fields.After) > 0})
 	}
 	return all
 }

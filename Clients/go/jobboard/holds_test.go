@@ -1,13 +1,11 @@
 package jobboard_test
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"os/exec"
 	"strings"
@@ -51,8 +49,8 @@ func TestADeploymentThatDoesNotFitIsCaughtHeldAndRolledBack(t *testing.T) {
 			t.Parallel()
 			ctx, client := setUp(t)
 			var e effects
-			old := strictWorker(client, approval)
-			changed := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+			old := workerWith(client, approval)
+			changed := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 				// A handler can't go on from a mismatch.
 				if err := misfit(ctx); err != nil && !strings.Contains(reason, "instead") {
 					return nil, e.step(ctx, "refund", 0)
@@ -82,14 +80,14 @@ func TestACheckTakesAListingRunsNoStepAndWritesNothing(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
 	handle := must(echo.Post(ctx, client, "text"))
-	jobboardtest.RunUntilIdle(t, strictWorker(client, approval))
+	jobboardtest.RunUntilIdle(t, workerWith(client, approval))
 	list := func(flags ...string) []byte {
 		flags = append([]string{"list", "--nodes", nodeAddress, "--board", client.Board(), "--timeout", "5m"}, flags...)
 		return must(exec.Command(cmp.Or(os.Getenv("JOBBOARD"), "jobboard"), flags...).Output())
 	}
 	typed := jobboard.NewWorker(client, jobboard.WorkerConfig{})
 	ignore := func(context.Context, *jobboard.Job[int]) (any, error) { return nil, nil }
-	jobboard.NewTask[int, any]("echo").Handle(typed, ignore, jobboard.Strict(true))
+	jobboard.NewTask[int, any]("echo").Handle(typed, ignore)
 	for _, form := range []string{"json", "jsonl"} {
 		contains(t, must(typed.CheckListing(ctx, list("--with-steps", "-o", form)))[0].Reason, "can't read the details")
 	}
@@ -98,7 +96,7 @@ func TestACheckTakesAListingRunsNoStepAndWritesNothing(t *testing.T) {
 
 	var e effects
 	var refusal error
-	writing := strictWorker(client, func(ctx context.Context, job *job) (any, error) {
+	writing := workerWith(client, func(ctx context.Context, job *job) (any, error) {
 		refusal = client.Cancel(ctx, job.UUID)
 		return nil, errors.Join(jobboard.ReportProgress(ctx, 1), e.step(ctx, "new", 0))
 	})
@@ -113,7 +111,7 @@ func TestAChildIsCompensatedBeforeItsNextTry(t *testing.T) {
 	ctx, client := setUp(t)
 	var e effects
 	book := jobboard.NewTask[bool, any]("book", jobboard.OnTrash(undo.Job(nil)))
-	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+	worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 		if _, err := book.Call(ctx, "first", false); !errors.As(err, new(*jobboard.JobError)) {
 			return nil, err
 		}
@@ -141,7 +139,7 @@ func TestCompensationSeesTheResultOfAChildThatFinishedDespiteTheCancel(t *testin
 			t.Parallel()
 			ctx, client := setUp(t)
 			charge := jobboard.NewTask[any, any]("charge")
-			worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+			worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 				return charge.Call(ctx, "charge", nil)
 			})
 			charge.Handle(worker, func(inner context.Context, job *job) (any, error) {
@@ -164,65 +162,18 @@ func TestCompensationSeesTheResultOfAChildThatFinishedDespiteTheCancel(t *testin
 	}
 }
 
-func TestAStrictWorkerFinishesAJobThatBeganWithoutStrict(t *testing.T) {
-	t.Parallel()
-	ctx, client := setUp(t)
-	var e effects
-	handler := func(ctx context.Context, _ *job) (any, error) {
-		_, kept := jobboard.Step(ctx, "charge", func(context.Context) (any, error) {
-			return e.add("charge"), jobboard.Keep(errBoom)
-		})
-		_, err := jobboard.WaitFor[any](ctx, "go")
-		return hasFailed(kept), err
-	}
-	handle := must(echo.Post(ctx, client, nil))
-	old := jobboard.NewWorker(client, jobboard.WorkerConfig{Strict: true})
-	echo.Handle(old, handler, jobboard.Strict(false))
-	jobboardtest.RunUntilIdle(t, old)
-	equal(t, []any{must(handle.Job(ctx)).Strict, handle.Signal(ctx, "go", nil)}, []any{"", nil})
-	start(t, strictWorker(client, handler))
-	equal(t, []any{must(handle.Result(ctx)), e.String()}, []any{true, "charge"})
-}
-
-func TestWithoutStrictAStepsOptionsAreRefused(t *testing.T) {
-	var e effects
-	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) { return nil, e.step(ctx, "ship", 0, noBackoff) })
-	contains(t, trashed(ctx, t, handle).LastFailure, "WorkerConfig.Strict")
-	equal(t, e.String(), "")
-}
-
-func TestWithoutStrictEachPitfallIsNamedOnceForATask(t *testing.T) {
-	t.Parallel()
-	var log bytes.Buffer
-	ctx, client := setUp(t, func(config *jobboard.Config) { config.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
-	worker := newWorker(client)
-	var e effects
-	echo.Handle(worker, func(ctx context.Context, job *job) (any, error) {
-		must(undo.Post(ctx, client, nil, jobboard.Delay(time.Hour)))
-		if e.step(ctx, "ship", 9) != nil {
-			_ = e.step(ctx, "refund", 0)
-		}
-		return jobboard.First(ctx, "race", jobboard.ForDuration(0), jobboard.ForSignal(fmt.Sprint("s", job.Fence), nil))
-	})
-	must(client.Post(ctx, echo.Job(nil), echo.Job(nil)))
-	jobboardtest.RunUntilIdle(t, worker)
-	client.Close()
-	contains(t, log.String(), "between its steps", "after another's error", "a race has changed")
-	equal(t, strings.Count(log.String(), "WorkerConfig.Strict"), 3)
-}
-
 func TestACheckFindsAnErrorOnlyBeforeTheEndOfTheRecord(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
 	handle := must(echo.Post(ctx, client, nil))
-	jobboardtest.RunUntilIdle(t, strictWorker(client, approval))
+	jobboardtest.RunUntilIdle(t, workerWith(client, approval))
 	equal(t, handle.Signal(ctx, "yes", nil), nil)
-	early := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+	early := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 		_, _ = jobboard.Step(ctx, "charge", func(context.Context) (int, error) { return 5, nil })
 		panic("no id")
 	})
 	equal(t, must(early.Check(ctx))[0].Reason, `it fails before the step "decision[0]": panic: no id`)
-	late := strictWorker(client, func(ctx context.Context, job *job) (any, error) {
+	late := workerWith(client, func(ctx context.Context, job *job) (any, error) {
 		_, _ = approval(ctx, job)
 		return nil, errors.New("no id")
 	})
@@ -232,10 +183,10 @@ func TestACheckFindsAnErrorOnlyBeforeTheEndOfTheRecord(t *testing.T) {
 func TestACheckFindsARecordedErrorOnlyIfTheJobHadHandledIt(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
-	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+	worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 		return jobboard.Step(ctx, "charge", func(context.Context) (int, error) { return 5, nil })
 	})
-	const listing = `{"uuid": "1", "name": "echo", "state": "UNCLAIMED", "steps": [
+	const listing = `{"uuid": "1", "name": "echo", "state": "UNCLAIMED", "strict": "begun", "steps": [
 		{"name": "charge", "kind": "value", "state": "failed", "value": {"message": "no"}, "order": 1, "handled": %v},
 		{"name": "go", "kind": "signal", "signal": "go", "state": "pending"}]}`
 	for handled, count := range map[bool]int{false: 0, true: 1} {

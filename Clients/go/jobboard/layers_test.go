@@ -14,8 +14,8 @@ import (
 
 // layers has the module's folders from the bottom up. A folder may import only those of lower layers.
 var layers = [][]string{
-	{"expect", "handling", "history", "jsontext", "marked", "node", "pace", "testmode", "wire"},
-	{"guess", "replay"},
+	{"expect", "handling", "history", "jsontext", "node", "pace", "testmode", "wire"},
+	{"replay"},
 	{"transport", "worker"},
 	{"jobboard"},
 	{"jobboardtest", "outbox"},
@@ -91,9 +91,9 @@ func TestTheCoresHaveNoClockGoroutineLockOrRandomness(t *testing.T) {
 	}
 }
 
-func TestOnlyTheGuessesLookAtGoroutines(t *testing.T) {
+func TestNothingTellsGoroutinesApart(t *testing.T) {
 	for _, file := range sourceFiles(t) {
-		if file.folder != "guess" && regexp.MustCompile(`runtime\.(Stack|Caller)`).Match(file.text) {
+		if regexp.MustCompile(`runtime\.(Stack|Caller)`).Match(file.text) {
 			t.Errorf("%s reads a stack", file.name)
 		}
 	}

@@ -27,11 +27,11 @@ func mailStaggered(t *testing.T, unit time.Duration) bool {
 	}
 	worker := newWorker(client)
 	handler := func(ctx context.Context, _ *job) (any, error) { return nil, jobboard.Parallel(ctx, branches...) }
-	echo.Handle(worker, handler, jobboard.TimeLimit(25*unit))
+	echo.Handle(worker, handler)
 	defer start(t, worker)()
-	_, err := must(echo.Post(ctx, client, nil, jobboard.MaxFailures(1))).Result(ctx)
+	_, err := must(echo.Post(ctx, client, nil, jobboard.MaxFailures(1), jobboard.MaxRun(25*unit))).Result(ctx)
 	if failure := new(jobboard.JobError); errors.As(err, &failure) {
-		contains(t, failure.Failure, "timeout:")
+		contains(t, failure.Failure, "max_run")
 		return false
 	}
 	is(t, err, nil)
@@ -41,7 +41,7 @@ func mailStaggered(t *testing.T, unit time.Duration) bool {
 	return true
 }
 
-func TestBranchesThatWakeOneAfterAnotherStayWithinTheTimeLimit(t *testing.T) {
+func TestBranchesThatWakeOneAfterAnotherStayWithinTheirMaxRun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes 10 s")
 	}

@@ -138,9 +138,7 @@ func runOne(
 ) (context.Context, jobboard.JobHandle[any]) {
 	t.Parallel()
 	ctx, client := setUp(t)
-	worker := newWorker(client)
-	echo.Handle(worker, handler, options...)
-	start(t, worker)
+	start(t, workerWith(client, handler, options...))
 	return ctx, must(echo.Post(ctx, client, nil, jobboard.MaxFailures(2)))
 }
 

@@ -22,7 +22,7 @@ func (c *Client) changeInto(ctx context.Context, path string, problem error, bod
 		return problem
 	}
 	r := &transport.Request{Method: http.MethodPost, Path: path, Body: body, Key: transport.NewKey(), Answer: answer}
-	r.NeedsFormat4 = strings.HasSuffix(path, "/restore-steps")
+	r.MayLackRoute = strings.HasSuffix(path, "/restore-steps")
 	return c.cluster.Call(ctx, r)
 }
 

@@ -2,7 +2,6 @@ package jobboard
 
 import (
 	"encoding/json"
-	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
@@ -19,25 +18,19 @@ type misfit struct {
 	Claims int `json:"claims"`
 }
 
-// leaveToAnother is for values that don't fit. During a deployment, another worker may have the code that they are meant for.
-func leaveToAnother(problem error) error {
-	return &retryError{delay: worker.UnknownDelay, cause: problem, isMisfit: true}
-}
-
 // misfitDetails returns the handler's error for details that don't fit.
 func (r *run) misfitDetails(problem error) (err error) {
 	job := r.job
 	switch {
-	case r.held.IsStrict && len(job.Steps) > 0:
+	case len(job.Steps) > 0 || job.hasOwnSteps():
 		r.flow.locked(func() { err = r.flow.hold(problem.Error()) })
 		return err
 	case job.MaxFailures == 0:
 		// A task's post sets it, and its details fit some version of the code.
-		return Reject(problem)
-	case !r.held.IsStrict && r.loop.worker.guesses.IsPlainPost(job.UUID):
-		return RetryAfter(min(time.Second<<min(job.countedFailures(), 4), worker.UnknownDelay), problem)
+		return final(problem)
 	}
-	return leaveToAnother(problem)
+	// During a deployment, another worker may have the code that they are meant for.
+	return &retryError{delay: worker.UnknownDelay, cause: problem, isMisfit: true}
 }
 
 // takeMisfit returns the checkpoint without its record, which is zero if there is no valid one.

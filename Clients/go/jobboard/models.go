@@ -60,7 +60,7 @@ type JobInfo struct {
 	ScheduledFor time.Time       `json:"scheduled_for"`         // The time of the schedule's run.
 
 	Owner string `json:"owner,omitempty"` // The worker that has claimed it.
-	// ClaimedOn is when the current claim began. A cluster below format 6 doesn't say.
+	// ClaimedOn is when the current claim began.
 	ClaimedOn time.Time `json:"claimed_on"`
 	// Fence increases with every claim. Pass it to the systems you write to, so that they can refuse an earlier owner.
 	Fence        int64           `json:"fence,omitempty"`
@@ -99,10 +99,10 @@ type JobInfo struct {
 	Signals      []SignalInfo `json:"signals"`                 // The signals that no wait has taken.
 	OmittedSteps int          `json:"omitted_steps,omitempty"` // In a list, the number of its steps and signals.
 	LostSignals  int          `json:"lost_signals,omitempty"`  // How many signals were in its inbox when it became complete.
-	StepsVersion int          `json:"steps_version,omitempty"` // While it is claimed: 2 for format 5, and 3 for strict.
-	// Strict is "begun" if strict workers have recorded its steps, and "required" if only those can get it.
+	StepsVersion int          `json:"steps_version,omitempty"` // While it is claimed: the version of its worker's rules.
+	// Strict is "begun" if all errors of its steps are recorded, and "required" once it has had an attempt, error or hold.
 	Strict string `json:"strict,omitempty"`
-	Held   *Hold  `json:"held"` // Why a strict worker couldn't go on with it.
+	Held   *Hold  `json:"held"` // Why a worker couldn't go on with it.
 
 	Partial bool `json:"partial,omitempty"` // The answer was a repeat, and lacks some fields.
 	Gone    bool `json:"gone,omitempty"`    // The answer was a repeat, and the board has forgotten the job.
@@ -111,9 +111,13 @@ type JobInfo struct {
 	MayBeOutdated bool `json:"may_be_outdated,omitempty"`
 }
 
-func (j *JobInfo) hasFormat5() bool { return j.StepsVersion >= 2 }
-
-func (j *JobInfo) hasFormat6() bool { return j.StepsVersion >= 3 }
+// countedFailures returns the failures that count towards the job's limit and its backoff.
+func (j *JobInfo) countedFailures() int {
+	if j.MaxFailuresIsDefault {
+		return j.Failures - j.OvercomeFailures
+	}
+	return j.Failures
+}
 
 func (j *JobInfo) path() string { return "/v1/boards/" + j.Board + "/jobs/" + j.UUID }
 
@@ -149,18 +153,18 @@ type StepInfo struct {
 	Child      *JobLink        `json:"child"`                // The job that it has called.
 	Referenced bool            `json:"referenced,omitempty"` // The value is a large result, which only Client.Steps has.
 
-	Order     int    `json:"order,omitempty"`     // Numbers the job's steps from 1 as they are settled. Needs format 5.
+	Order     int    `json:"order,omitempty"`     // Numbers the job's steps from 1 as they are settled.
 	Digest    string `json:"digest,omitempty"`    // What later runs recognise a wait or a child by.
 	Race      int    `json:"race,omitempty"`      // The same for all steps of one call of First.
 	Unhandled bool   `json:"unhandled,omitempty"` // Its error has ended the job's run.
 	Late      bool   `json:"late,omitempty"`      // It ended after its run was cancelled. The next run repeats it.
 
-	Handled   bool         `json:"handled,omitempty"`     // A strict job has begun another step after it got this one's error.
-	Duration  Milliseconds `json:"duration_ms,omitempty"` // How long its function ran, if a strict worker has recorded it.
+	Handled   bool         `json:"handled,omitempty"`     // The job has begun another step after it got this one's error.
+	Duration  Milliseconds `json:"duration_ms,omitempty"` // How long its function ran, if its worker has recorded that.
 	AttemptOf string       `json:"attempt_of,omitempty"`  // In the sleep after a failed attempt: that step. Value is the error.
 }
 
-// Hold says why a strict job can't go on. It is offered again after a backoff.
+// Hold says why a job can't go on. It is offered again after a backoff.
 type Hold struct {
 	Reason string    `json:"reason"` // For people, such as what differs between the job's steps and the code.
 	Since  time.Time `json:"since"`  // When it was first held.

@@ -108,10 +108,8 @@ func (j *NewJob) apply(options []Option) {
 }
 
 // MarshalJSON implements [json.Marshaler].
-func (j NewJob) MarshalJSON() ([]byte, error) { return j.marshal(false) }
-
-func (j *NewJob) marshal(isMarked bool) ([]byte, error) {
-	object, err := j.addTo(make(jsontext.Object, 0, j.room()), j.board, "", j.fields.Traceparent, isMarked)
+func (j NewJob) MarshalJSON() ([]byte, error) {
+	object, err := j.addTo(make(jsontext.Object, 0, j.room()), j.board, "", j.fields.Traceparent)
 	return object.String("board", j.board).End(), err
 }
 
@@ -119,14 +117,14 @@ func (j *NewJob) marshal(isMarked bool) ([]byte, error) {
 func (j *NewJob) UnmarshalJSON(data []byte) error {
 	var all struct {
 		jobFields
-		Details  json.RawMessage `json:"details"`
-		Board    string          `json:"board"`
-		IsMarked bool            `json:"max_failures_is_default"`
+		Details   json.RawMessage `json:"details"`
+		Board     string          `json:"board"`
+		IsDefault bool            `json:"max_failures_is_default"`
 	}
 	if err := json.Unmarshal(data, &all); err != nil {
 		return err
 	}
-	*j = NewJob{fields: all.jobFields, board: all.Board, hasTrace: all.Traceparent != "", hasDefaultLimit: all.IsMarked}
+	*j = NewJob{fields: all.jobFields, board: all.Board, hasTrace: all.Traceparent != "", hasDefaultLimit: all.IsDefault}
 	if !jsontext.IsNull(all.Details) {
 		j.details = all.Details
 	}
@@ -135,7 +133,7 @@ func (j *NewJob) UnmarshalJSON(data []byte) error {
 
 // addTo adds the job's members to an object. It takes the board that the job goes to, if that is known.
 // The job gets the UUID and the trace unless it has its own.
-func (j *NewJob) addTo(object jsontext.Object, board, uuid, trace string, isMarked bool) (jsontext.Object, error) {
+func (j *NewJob) addTo(object jsontext.Object, board, uuid, trace string) (jsontext.Object, error) {
 	f := j.fields
 	f.UUID = cmp.Or(f.UUID, uuid)
 	if !j.hasTrace {
@@ -158,9 +156,9 @@ func (j *NewJob) addTo(object jsontext.Object, board, uuid, trace string, isMark
 	if object = f.addTo(object); !jsontext.KeepsText(&f, object[start:]) {
 		return nil, invalid("the name and options of the job %q must be UTF-8", f.Name)
 	}
-	object = object.Flag(markKey, isMarked && j.hasDefaultLimit)
+	object = object.Flag(wire.DefaultLimitKey, j.hasDefaultLimit)
 	if f.OnTrash != nil {
-		data, err := f.OnTrash.marshal(isMarked)
+		data, err := f.OnTrash.MarshalJSON()
 		if err != nil {
 			return nil, invalid("the OnTrash job of %q is invalid: %w", f.Name, err)
 		}
@@ -175,8 +173,8 @@ func (j *NewJob) room() int {
 }
 
 // encode returns the job as it is posted.
-func (j *NewJob) encode(board, trace string, isMarked bool) ([]byte, error) {
-	object, err := j.addTo(make(jsontext.Object, 0, j.room()+len(trace)), board, "", trace, isMarked)
+func (j *NewJob) encode(board, trace string) ([]byte, error) {
+	object, err := j.addTo(make(jsontext.Object, 0, j.room()+len(trace)), board, "", trace)
 	return object.End(), err
 }
 

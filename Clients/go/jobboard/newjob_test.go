@@ -48,7 +48,7 @@ func TestJobsAreWrittenAsEncodingJSONWould(t *testing.T) {
 		fill(reflect.ValueOf(&job.fields).Elem(), random)
 		job.hasTrace = true
 		want := jsontext.Must(&job.fields)
-		body, err := postBody([]NewJob{job}, []Posted{{}}, "b", "", false)
+		body, err := postBody([]NewJob{job}, []Posted{{}}, "b", "")
 		expect.Equal(t, err == nil, jsontext.KeepsText(&job.fields, want))
 		if err != nil {
 			refused++

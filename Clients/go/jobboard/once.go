@@ -6,20 +6,15 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/transport"
-	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
-const (
-	retryOptions     = "a backoff, RetryIf or several Attempts"
-	onceNeedsFormat6 = "AtMostOnce needs format 6, so the task's jobs return to the board; " +
-		"upgrade all nodes and run 'jobboard upgrade finalize'"
-)
+const retryOptions = "a backoff, RetryIf or several Attempts"
 
 // AtMostOnce starts the handler at most once for each job, until that is restored. Any error, [Retry] or time limit trashes
 // the job. So does the loss of its worker, with a failure that starts with "outcome unknown: ".
 //
-// Steps get one attempt, and the handler can't wait, call children or continue. It needs a cluster of format 6.
+// Steps get one attempt, and the handler can't wait, call children or continue.
 func AtMostOnce() HandlerOption { return HandlerOption{func(h *handler) { h.isAtMostOnce = true }} }
 
 func (h *handler) retries() bool { return h.backoff != nil || h.retryIf != nil || h.attempts > 1 }
@@ -53,7 +48,7 @@ func (r *run) begin(ctx context.Context) (err error) {
 		if failure := r.onlyFailure.Load(); failure != nil {
 			text += fmt.Sprint("; the handler had failed: ", *failure)
 		}
-		return Reject(invalid("%s", text))
+		return final(invalid("%s", text))
 	}
 	if r.loop.isStopping() {
 		r.flow.locked(func() { err = r.flow.abandon() })
@@ -61,16 +56,13 @@ func (r *run) begin(ctx context.Context) (err error) {
 	}
 	body := r.about("extend").Flag("at_most_once", true).String("who", r.loop.session.who).End()
 	err = r.keepTrying(r.ctx, func() error {
-		return r.loop.cluster.Share(r.ctx, &transport.Operation{Body: body, MayBeUnsupported: true}).Err.Public()
+		return r.loop.cluster.Share(r.ctx, &transport.Operation{Body: body}).Err.Public()
 	})
 	// If the process was frozen, the confirmation may be older than the end of the session.
 	if err == nil && r.ctx.Err() == nil && r.ledger.timeLeft(time.Now()) > 0 {
 		return nil
 	}
-	problem := "a job was not started, since the cluster refused AtMostOnce"
-	if kindOf(err).Has(wire.InvalidArgument, wire.Unsupported) {
-		problem = onceNeedsFormat6
-	}
+	const problem = "a job was not started, since the cluster refused AtMostOnce"
 	if err != nil && r.ctx.Err() == nil && r.loop.worker.isFirstTime(r.job.Name, problem) {
 		r.logger().Error(problem, "error", err)
 	}
@@ -83,5 +75,5 @@ func (c *claim) checkResumable(what string) error {
 	if !c.held.IsAtMostOnce {
 		return nil
 	}
-	return Reject(invalid("a task with the option AtMostOnce can't %s; do that in a task that calls it as a child", what))
+	return final(invalid("a task with the option AtMostOnce can't %s; do that in a task that calls it as a child", what))
 }

@@ -33,7 +33,7 @@ func init() {
 func workOnPayments(board string) {
 	client := must(jobboard.NewClient(jobboard.Config{Board: board}))
 	ttl := must(time.ParseDuration(os.Getenv("TTL")))
-	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{Strict: true, TTL: ttl, Grace: time.Millisecond})
+	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{TTL: ttl, Grace: time.Millisecond})
 	paid, pay := context.WithCancel(context.Background())
 	go func() { _, _ = io.Copy(io.Discard, os.Stdin); pay() }()
 	echo.Handle(worker, func(ctx context.Context, _ *job) (any, error) {
@@ -71,7 +71,7 @@ func TestTheLossOfAWorkerLeavesAnUnknownOutcomeInTheTrash(t *testing.T) {
 			process, _, starts := paymentsProcess(t, nodeURL, client.Board(), 3*time.Second)
 			equal(t, starts.Scan(), true)
 			var e effects
-			start(t, strictWorker(client, func(context.Context, *job) (any, error) { e.add("run"); return "again", nil }, once))
+			start(t, workerWith(client, func(context.Context, *job) (any, error) { e.add("run"); return "again", nil }, once))
 			must(0, process.Signal(fate))
 			equal(t, strings.HasPrefix(trashed(ctx, t, handle).LastFailure, "outcome unknown: "), true)
 
@@ -144,7 +144,7 @@ func TestALastClaimOutlastsTheLeader(t *testing.T) {
 	equal(t, starts.Scan(), false)
 
 	var e effects
-	start(t, strictWorker(other, func(context.Context, *job) (any, error) { e.add("run"); return "again", nil }, once))
+	start(t, workerWith(other, func(context.Context, *job) (any, error) { e.add("run"); return "again", nil }, once))
 	contains(t, trashed(ctx, t, lost).LastFailure, "outcome unknown: ")
 	equal(t, other.Restore(ctx, lost.UUID, jobboard.RestoreOptions{}), nil)
 	equal(t, []any{must(lost.Result(ctx)), e.String()}, []any{"again", "run"})

@@ -31,7 +31,7 @@ func TestWhateverWouldRepeatAHandlerTrashesItsJobUntilARestore(t *testing.T) {
 			t.Parallel()
 			ctx, client := setUp(t)
 			var e effects
-			start(t, strictWorker(client, func(ctx context.Context, job *job) (any, error) {
+			start(t, workerWith(client, func(ctx context.Context, job *job) (any, error) {
 				if job.Failures+1 != job.MaxFailures {
 					return nil, fmt.Errorf("the handler can't tell its last attempt from a limit of %d", job.MaxFailures)
 				}
@@ -63,7 +63,7 @@ func TestATimeLimitTrashesAJobThatRunsAtMostOnce(t *testing.T) {
 
 func TestASingleStepCannotRunAtMostOnce(t *testing.T) {
 	var e effects
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) { return nil, e.step(ctx, "pay", 0, once) })
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) { return nil, e.step(ctx, "pay", 0, once) })
 	contains(t, trashed(ctx, t, handle).LastFailure, "AtMostOnce is for a whole task")
 	equal(t, e.String(), "")
 }
@@ -85,21 +85,21 @@ func TestAMiddlewareCanPutOffAHandlerThatRunsAtMostOnceButNotRepeatIt(t *testing
 	equal(t, e.String(), "claim claim run")
 }
 
-func TestAnOlderClusterGetsItsJobsBackUnstarted(t *testing.T) {
+func TestAClusterThatRefusesAtMostOnceGetsItsJobsBackUnstarted(t *testing.T) {
 	t.Parallel()
 	for code, status := range map[string]int{"invalid_argument": 400, "unsupported": 501} {
 		var log logBook
 		refusal := fmt.Sprintf(`{"code": %q, "outcome": "not_applied", "message": "no"}`, code)
 		ctx, client := setUp(t, log.attach, refusing(t, `"at_most_once"`, status, refusal))
 		var e effects
-		worker := strictWorker(client, func(context.Context, *job) (any, error) { return e.add("run"), nil }, once)
+		worker := workerWith(client, func(context.Context, *job) (any, error) { return e.add("run"), nil }, once)
 		must(client.Post(ctx, echo.Job(1), echo.Job(2)))
 		jobboardtest.RunUntilIdle(t, worker)
 		jobs := collect(client.Jobs(ctx, jobboard.JobQuery{}))
 		for _, job := range jobs {
 			equal(t, []any{job.Claims, job.Failures, job.NotBefore.After(job.LastModified)}, []any{0, 0, true})
 		}
-		equal(t, []any{len(jobs), e.String(), log.count("AtMostOnce needs format 6")}, []any{2, "", 1})
+		equal(t, []any{len(jobs), e.String(), log.count("refused AtMostOnce")}, []any{2, "", 1})
 	}
 }
 
@@ -112,7 +112,7 @@ func TestARefusedOutcomeKeepsItsLastClaimOrIsKeptForARestore(t *testing.T) {
 			later := undo.Job(nil, jobboard.Key("k"), jobboard.OnConflict(jobboard.ConflictRefuse), jobboard.Delay(time.Hour))
 			holder := must(client.Post(ctx, later))[0]
 			var e effects
-			worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+			worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 				e.add("run")
 				return "paid", jobboard.FollowUp(ctx, later)
 			}, once)
@@ -139,7 +139,7 @@ func TestAStoppingWorkerStillStartsTheStepsOfALastClaim(t *testing.T) {
 	handle := must(echo.Post(ctx, client, nil))
 	running, stop := context.WithCancel(ctx)
 	defer stop()
-	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{TTL: timeout, Grace: timeout, Strict: true})
+	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{TTL: timeout, Grace: timeout})
 	echo.Handle(worker, func(ctx context.Context, _ *job) (any, error) {
 		stop()
 		return "paid", new(effects).step(ctx, "pay", 0)
@@ -191,6 +191,6 @@ func TestAnyRefusalOfALastClaimIsLoggedOnce(t *testing.T) {
 	ctx, client := setUp(t, log.attach, refusing(t, `"at_most_once"`, 403, refusal))
 	var e effects
 	must(client.Post(ctx, echo.Job(1), echo.Job(2)))
-	jobboardtest.RunUntilIdle(t, strictWorker(client, func(context.Context, *job) (any, error) { return e.add("run"), nil }, once))
+	jobboardtest.RunUntilIdle(t, workerWith(client, func(context.Context, *job) (any, error) { return e.add("run"), nil }, once))
 	equal(t, []any{e.String(), log.count("refused AtMostOnce")}, []any{"", 1})
 }

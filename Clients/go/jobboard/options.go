@@ -109,7 +109,7 @@ func MaxRun(d time.Duration) Option {
 	return setLimit("MaxRun", d, func(f *jobFields, ms *int64) { f.MaxRun = ms })
 }
 
-// MaxFailures trashes the job after this many failures; 0 means no limit. Default: 20, which from format 5 count from the
+// MaxFailures trashes the job after this many failures; 0 means no limit. Default: 20, which count from the
 // job's last new step.
 func MaxFailures(count int) Option {
 	return Option{func(j *NewJob) { j.fields.MaxFailures, j.hasDefaultLimit = count, false }}

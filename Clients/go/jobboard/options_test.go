@@ -23,7 +23,7 @@ func panicOf(call func()) (text string) {
 	return ""
 }
 
-// refusing makes the node seem too old for the requests that have a text.
+// refusing answers with an error to the requests that have a text.
 func refusing(t *testing.T, text string, status int, answer string) func(*jobboard.Config) {
 	return through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 		body, _ := io.ReadAll(r.Body)
@@ -60,7 +60,7 @@ func TestChildrenAndFollowUpsGetComputedKeys(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
 	greet := jobboard.NewTask[string, any]("greet", byUser)
-	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+	worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 		if _, err := greet.Call(ctx, "call", "child"); err != nil {
 			return nil, err
 		}
@@ -86,7 +86,7 @@ func TestOptionsThatCanNeverWorkAreRefusedAtOnce(t *testing.T) {
 	contains(t, panicOf(func() { jobboard.BackoffList() }), "at least one")
 	contains(t, panicOf(func() { jobboard.BackoffList(1, -1) }), "negative")
 	for _, option := range []jobboard.HandlerOption{noBackoff, jobboard.BackoffList(1), jobboard.Attempts(2)} {
-		contains(t, panicOf(func() { strictWorker(client, nil, option, jobboard.AtMostOnce()) }), "AtMostOnce")
+		contains(t, panicOf(func() { workerWith(client, nil, option, jobboard.AtMostOnce()) }), "AtMostOnce")
 	}
 	for _, config := range []jobboard.WorkerConfig{
 		{InOrder: []string{"a", "a"}}, {InOrder: []string{"a"}, Boards: map[string]int{"a": 1}}, {InOrder: []string{"a", ""}},
@@ -132,7 +132,7 @@ func TestTheBackoffsOfTasksAndStepsGiveExactDelays(t *testing.T) {
 				hours, last = append(hours, int(now.Sub(last).Round(time.Hour).Hours())), now
 				return nil, errBoom
 			}
-			worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+			worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 				if isStep {
 					return jobboard.Step(ctx, "step", fail)
 				}
@@ -156,7 +156,7 @@ func TestAFailureIsReportedAlthoughItsBackoffFails(t *testing.T) {
 		ctx, client := setUp(t, log.attach)
 		handle := must(echo.Post(ctx, client, nil))
 		fail := func(context.Context, *job) (any, error) { return nil, errBoom }
-		jobboardtest.RunUntilIdle(t, strictWorker(client, fail, jobboard.BackoffFunc(delay)))
+		jobboardtest.RunUntilIdle(t, workerWith(client, fail, jobboard.BackoffFunc(delay)))
 		job := must(handle.Job(ctx))
 		equal(t, []any{job.LastFailure, log.count("a backoff has failed")}, []any{"boom", job.Failures})
 	}
@@ -182,17 +182,13 @@ func TestBoardsInOrderAreEmptiedInThatOrder(t *testing.T) {
 	equal(t, e.String(), strings.Repeat("u ", 10)+"b b late"+strings.Repeat(" b", 8))
 }
 
-func TestAWorkerWithBoardsInOrderStopsAtAnOlderNode(t *testing.T) {
-	t.Parallel()
-	const refusal = `{"code": "invalid_argument", "outcome": "not_applied", "key": "in_order", "message": "unknown key"}`
-	ctx, client := setUp(t, refusing(t, `"in_order"`, http.StatusBadRequest, refusal))
-	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{TTL: timeout, InOrder: []string{"a", "b"}})
-	echo.Handle(worker, nil)
-	contains(t, fmt.Sprint(worker.Run(ctx)), "too old for WorkerConfig.InOrder")
+func TestTheOptionStrictHasNoEffectAndCannotBeTurnedOff(t *testing.T) {
+	equal(t, jobboard.Strict(true), jobboard.HandlerOption{})
+	contains(t, panicOf(func() { jobboard.Strict(false) }), "two paths")
 }
 
 func TestARunningJobSaysWhenItWasClaimed(t *testing.T) {
-	ctx, handle := runStrict(t, func(_ context.Context, job *job) (any, error) {
+	ctx, handle := runOne(t, func(_ context.Context, job *job) (any, error) {
 		return job.ClaimedOn.Equal(job.LastModified), nil
 	})
 	equal(t, must(handle.Result(ctx)), true)

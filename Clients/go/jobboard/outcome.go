@@ -11,31 +11,18 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
-// suspension takes the handler's error. It returns nil if the job neither waits nor starts again.
-func (f *workflow) suspension(err error, h *handler) *worker.Ending {
+// suspension returns nil if the job neither waits nor starts again.
+func (f *workflow) suspension() *worker.Ending {
 	job := &f.claim.held
-	f.mu.Lock()
-	waits := f.root.awaited
-	var rule replay.RetryRule
-	if f.core != nil {
-		rule = f.core.RetryRule(waits)
-	}
-	f.unlock()
-	needsRetry := rule.NeedsRetry(func() bool { return f.errors.isUnrecorded(err) }, func() bool { return h.isFinal(err) })
 	f.mu.Lock()
 	defer f.unlock()
 	switch {
 	case f.continuation != nil:
 		return worker.Continuing(job, *f.continuation, f.core.Unread())
-	case len(waits) == 0:
+	case len(f.root.awaited) == 0:
 		return nil
-	case needsRetry:
-		f.claim.logger().Warn("a step has failed while another goroutine waits, and will be tried again", "error", err)
 	}
-	s := f.core.Suspend(waits, rule, needsRetry)
-	if s.RunsAgain {
-		return worker.Abandon(job, worker.BoardsDelay, true)
-	}
+	s := f.core.Suspend(f.root.awaited)
 	return worker.Suspend(job, s.Steps, s.Awaited, s.NeedsAll)
 }
 
@@ -75,21 +62,7 @@ func (f *workflow) completed(result json.RawMessage) *worker.Ending {
 // withUnhandled first tells the cluster which steps the handler's error comes from, so that a restore reopens them.
 func (f *workflow) withUnhandled(err error, e *worker.Ending) *worker.Ending {
 	job := &f.claim.held
-	if !job.HasFormat5 {
-		return e
-	}
 	names := f.errors.stepsOf(err)
-	var failed []string
-	f.locked(func() {
-		if f.core != nil {
-			names = append(names, f.core.ChildrenGivenUpOn()...)
-			failed = f.core.FailedChildren
-		}
-	})
-	if e.Action == "trash" && len(names) == 0 && len(failed) > 0 && !job.IsStrict {
-		command := restoreCommand(f.claim.job, failed[0])
-		f.claim.logger().Warn("a plain restore won't repeat the job's failed child; to do that, run: " + command)
-	}
 	slices.Sort(names)
 	for part := range slices.Chunk(slices.Compact(names), replay.MaxStepsAtOnce) {
 		body := worker.About(job, "record").Raw("unhandled", jsontext.Must(part)).End()
@@ -99,12 +72,10 @@ func (f *workflow) withUnhandled(err error, e *worker.Ending) *worker.Ending {
 }
 
 // stepErrors has the errors that steps have given to a handler, to recognise the one that it returns.
-// Comparing errors calls users' code, so that happens outside the lock. The lists only grow.
+// Comparing errors calls users' code, so that happens outside the lock. The list only grows.
 type stepErrors struct {
 	mu       sync.Mutex
 	recorded []failedSteps
-	// unrecorded has the errors of steps' functions that were not kept.
-	unrecorded []error
 }
 
 // failedSteps is an error that the handler has got, with the steps that it stands for.
@@ -118,7 +89,7 @@ func (s *stepErrors) ofSteps(err error, names ...string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.recorded = append(s.recorded, failedSteps{err, names})
-	return Reject(err)
+	return final(err)
 }
 
 func (s *stepErrors) ofChildren(reply replay.Reply) error {
@@ -139,18 +110,4 @@ func (s *stepErrors) stepsOf(err error) (names []string) {
 		}
 	}
 	return names
-}
-
-func (s *stepErrors) noteUnrecorded(err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.unrecorded = append(s.unrecorded, err)
-}
-
-// isUnrecorded reports whether the handler's error comes from the function of a step.
-func (s *stepErrors) isUnrecorded(err error) bool {
-	s.mu.Lock()
-	unrecorded := s.unrecorded
-	s.mu.Unlock()
-	return slices.ContainsFunc(unrecorded, func(each error) bool { return errors.Is(err, each) })
 }

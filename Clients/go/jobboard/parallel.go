@@ -3,6 +3,7 @@ package jobboard
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
@@ -14,8 +15,8 @@ import (
 //
 // If branches fail or panic, Parallel returns their errors, joined. Otherwise it returns [ErrSuspended] while any has to wait.
 // So after an error, the branches that have to wait are unfinished, and any later run continues them. To act on a failure
-// only once they have finished, keep it in a variable and return nil from its branch. In a strict task, the handler's
-// next step or wait does wait for the steps that are between two attempts.
+// only once they have finished, keep it in a variable and return nil from its branch. The handler's next step or wait
+// does wait for the steps that are between two attempts.
 func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) error {
 	s, err := handlerScope(ctx, "Parallel")
 	if err != nil {
@@ -28,10 +29,7 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 	errs := make([]error, len(branches))
 	ended := make(chan int)
 	for i, branch := range branches {
-		call := func() (err error) {
-			s.run.directly(func() { err = branch(context.WithValue(ctx, scopeKey{}, &scopes[i])) })
-			return err
-		}
+		call := func() error { return branch(context.WithValue(ctx, scopeKey{}, &scopes[i])) }
 		go protect(call, func(err error) { errs[i] = err; ended <- i })
 	}
 	f := &s.run.flow
@@ -54,7 +52,7 @@ func (s *scope) fork(ctx context.Context, count int) (parent *replay.Branch, sco
 		return nil, nil, err
 	}
 	parent = s.branch()
-	for _, own := range f.core.Fork(&s.own, parent, count) {
+	for _, own := range f.core.Fork(parent, count) {
 		scopes = append(scopes, scope{run: s.run, step: s.step, own: own})
 	}
 	return parent, scopes, nil
@@ -94,4 +92,9 @@ func (s *scope) join(scopes []scope, errs []error) error {
 		return ErrSuspended
 	}
 	return nil
+}
+
+// leftBackoffs returns the waits that stand for steps between two attempts.
+func leftBackoffs(waits []*replay.Wait) []*replay.Wait {
+	return slices.DeleteFunc(slices.Clone(waits), func(w *replay.Wait) bool { return !w.IsBackoff })
 }

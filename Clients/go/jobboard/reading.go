@@ -28,7 +28,7 @@ func (c *cluster) get(ctx context.Context, path string, parameters query, wait t
 		}
 	}
 	r := &transport.Request{Method: http.MethodGet, Path: path, Wait: wait, Answer: answer}
-	r.NeedsFormat4 = strings.HasSuffix(path, "/steps")
+	r.MayLackRoute = strings.HasSuffix(path, "/steps")
 	if len(values) > 0 {
 		r.Path += "?" + values.Encode()
 	}

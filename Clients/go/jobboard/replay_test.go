@@ -55,39 +55,6 @@ func TestEveryRunGetsTheSameErrorOfChildrenAndOfAStep(t *testing.T) {
 	equal(t, must(it.run(t, nil).Result(it.ctx)), true)
 }
 
-func TestGoroutinesGetTheirSignalsInTheOrderOfTheFirstRun(t *testing.T) {
-	var runs atomic.Int64
-	it := newTrial(t, func(ctx context.Context, _ *job) (any, error) {
-		racing, cancel := context.WithCancel(ctx)
-		defer cancel()
-		type ending struct {
-			name string
-			err  error
-		}
-		endings := make(chan ending, 2)
-		for _, name := range []string{"ship", "refund"} {
-			go func() { endings <- ending{name, awaitAny(racing, name)} }()
-		}
-		first := <-endings
-		cancel()
-		if first.err != nil {
-			return nil, first.err
-		}
-		if err := errors.Join(do(ctx, "do "+first.name, nothing), awaitAny(ctx, "end")); err != nil || runs.Add(1) > 10 {
-			return first.name, err
-		}
-		return nil, jobboard.Retry(0)
-	})
-	handle := it.run(t, nil)
-	suspended(it.ctx, t, handle)
-	is(t, handle.Signal(it.ctx, "ship", nil), nil)
-	it.awaitStep(t, handle, "end", "pending")
-	is(t, errors.Join(handle.Signal(it.ctx, "refund", nil), handle.Signal(it.ctx, "end", nil)), nil)
-	equal(t, must(handle.Result(it.ctx)), "ship")
-	isRefund := func(step jobboard.StepInfo) bool { return step.Name == "do refund" }
-	equal(t, slices.ContainsFunc(collect(it.client.Steps(it.ctx, handle.UUID)), isRefund), false)
-}
-
 func TestASignalThatAnAbandonedWaitHasTakenIsReported(t *testing.T) {
 	signalled := make(chan struct{})
 	abandon := make(chan context.CancelFunc, 1)
@@ -112,19 +79,18 @@ func TestASignalThatAnAbandonedWaitHasTakenIsReported(t *testing.T) {
 func TestSignalsThatAreLeftInTheInboxAreReported(t *testing.T) {
 	for _, when := range []string{"before the claim", "during the run", "never"} {
 		t.Run(when, func(t *testing.T) {
-			var changes []func(*jobboard.Config)
 			signals := []string{"deposit"}
 			if when == "before the claim" {
-				changes, signals = append(changes, inFormat4(t)), append(signals, "deposit")
+				signals = append(signals, "deposit")
 			}
 			var it *trial
 			var once sync.Once
 			it = newTrial(t, func(ctx context.Context, job *job) (any, error) {
 				if when == "during the run" {
-					once.Do(func() { _ = it.client.Signal(ctx, job.UUID, "deposit", 1) })
+					once.Do(func() { _ = it.client.Signal(it.ctx, job.UUID, "deposit", 1) })
 				}
 				return nil, awaitAny(ctx, "deposit")
-			}, changes...)
+			})
 			must(it.run(t, signals).Result(it.ctx))
 			it.stop()
 			want := map[bool]int{true: 0, false: 1}[when == "never"]

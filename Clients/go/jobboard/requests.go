@@ -11,13 +11,10 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
-// isInOrder is false for a single board, which older nodes can serve too.
-func (l *workerLoop) isInOrder() bool { return len(l.config.InOrder) > 1 }
-
 // wanted adds the members that every claim has.
 func (l *workerLoop) wanted(body jsontext.Object, claims *ledger, count int, names []string) jsontext.Object {
 	var boards [][]byte
-	if l.isInOrder() {
+	if len(l.config.InOrder) > 0 {
 		body = body.Flag("in_order", true)
 		for _, board := range l.config.InOrder {
 			boards = append(boards, jsontext.Object{}.String("board", board).End())
@@ -61,7 +58,7 @@ func (l *workerLoop) sendClaim(asked *worker.ClaimRequest, claims *ledger) event
 	body = body.String("who", l.session.who).Int("wait_ms", wire.Milliseconds(asked.Wait))
 	r := &transport.Request{
 		Method: http.MethodPost, Path: "/v1/claim", Body: body.End(), Answer: decode, IsClaim: true,
-		Wait: asked.Wait, Threshold: asked.Threshold, Overtime: asked.Overtime, KnowsStrict: l.worker.knowsStrict.Load(),
+		Wait: asked.Wait, Threshold: asked.Threshold, Overtime: asked.Overtime,
 	}
 	sent := time.Now()
 	arrived := claims.await(sent)
@@ -78,9 +75,6 @@ func (l *workerLoop) sendClaim(asked *worker.ClaimRequest, claims *ledger) event
 	r.OnAnswer = sync.OnceFunc(func() { downloaded = claims.await(sent) })
 	err := l.cluster.Send(l.claims, r)
 	l.session.notice(claims, err)
-	if l.isInOrder() && (err.Has(wire.Unsupported) || (err.Has(wire.InvalidArgument) && err.Key == "in_order")) {
-		err.Message = "the cluster is too old for WorkerConfig.InOrder; upgrade it, or use Boards: " + err.Message
-	}
 	return func(now time.Time) []worker.Action {
 		defer arrived()
 		defer downloaded()
@@ -110,8 +104,6 @@ func (l *workerLoop) report(asked *worker.ReportRequest) {
 		if asked.Count > 0 {
 			claim.Body = l.wanted(jsontext.Object{}.String("action", "claim_next"), claims, asked.Count, asked.Names).End()
 			claim.HandlesOverload = true
-			claim.MayBeUnsupported = asked.Names != nil || l.isInOrder()
-			claim.KnowsStrict = l.worker.knowsStrict.Load()
 			ops = append(ops, claim)
 		}
 		l.cluster.Perform(l.io, l.session.who, time.Now().Add(l.cluster.Timeout), ops)

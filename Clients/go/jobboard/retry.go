@@ -1,6 +1,7 @@
 package jobboard
 
 import (
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"time"
@@ -34,16 +35,32 @@ func RetryAfter(delay time.Duration, err error) error {
 	return &retryError{delay: max(delay, 0), cause: err}
 }
 
-type rejection struct{ error }
+// errRejected matches the errors from Reject, and not those that the library has made final.
+var errRejected = errors.New("jobboard: the job is rejected")
+
+type rejection struct {
+	error
+	isExplicit bool
+}
 
 func (r rejection) Unwrap() error { return r.error }
+
+func (r rejection) Is(target error) bool { return r.isExplicit && target == errRejected }
+
+// final wraps an error of the library that no retry would overcome. final(nil) is nil.
+func final(err error) error {
+	if err == nil {
+		return nil
+	}
+	return rejection{error: err}
+}
 
 // Reject wraps a handler's error, so that the job goes to the trash without a retry. Reject(nil) is nil.
 func Reject(err error) error {
 	if err == nil {
 		return nil
 	}
-	return rejection{err}
+	return rejection{err, true}
 }
 
 // PanicError is the failure of a handler that has panicked or called [runtime.Goexit].

@@ -1,7 +1,6 @@
 package jobboard
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,9 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"jobboard.example/jobboard.git/Clients/go/internal/guess"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
+
+const longestBranchGrace = 2 * time.Second
 
 // run is the call of a handler for one claim. It turns what the handler returns into an ending.
 type run struct {
@@ -31,9 +32,12 @@ type run struct {
 
 func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
 	r := &run{claim: claim{loop: loop, job: job, held: job.forCore()}, ledger: claims, handler: loop.worker.handler(job.Name)}
-	r.held.IsStrict = r.handler.isStrictFor(job) && job.hasFormat6()
+	var isMarked bool
+	r.hasUnrecordedErrors, isMarked = job.unrecordedErrors()
+	r.held.NeedsMark = r.hasUnrecordedErrors && !isMarked
 	r.held.IsAtMostOnce = r.handler != nil && r.handler.isAtMostOnce
 	r.work = worker.Work{Job: &r.held, Run: r, Kept: keptOutcome(job), HasTask: r.handler != nil}
+	r.work.IsFromOldCluster = job.StepsVersion < wire.StepsVersion
 	r.flow.claim = &r.claim
 	r.flow.root.run = r
 	r.flow.stepGrace = loop.worker.stepGrace
@@ -41,49 +45,25 @@ func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
 	return r
 }
 
-// shortestLimit ignores the limits that aren't positive, and returns 0 without any other.
-func shortestLimit(limits ...time.Duration) (shortest time.Duration) {
-	for _, limit := range limits {
-		if limit > 0 {
-			shortest = min(cmp.Or(shortest, limit), limit)
-		}
-	}
-	return shortest
-}
-
 func (r *run) execute() {
-	if r.handler.isStrictFor(r.job) && !r.held.IsStrict {
-		if r.loop.worker.isFirstTime("", needsFormat6) {
-			r.loop.log.Error(needsFormat6)
-		}
+	if err := r.markEarly(); err != nil {
+		r.logger().Warn("a job is postponed, since the cluster refused a step", "error", err)
 		r.finish(worker.Abandon(&r.held, worker.UnknownDelay, true))
 		return
 	}
 	r.checkpoint.data, r.checkpoint.misfit = takeMisfit(r.job.Checkpoint)
 	r.job.Checkpoint = r.checkpoint.data
-	shortest := r.held.MaxRun
-	if !r.held.IsStrict {
-		shortest = shortestLimit(shortest, r.handler.timeLimit)
+	if r.held.MaxRun > 0 {
+		r.flow.endsAt = time.Now().Add(r.held.MaxRun)
 	}
-	if shortest > 0 {
-		r.flow.endsAt = time.Now().Add(shortest)
-	}
-	ctx := r.ctx
+	r.flow.branchGrace = longestBranchGrace
 	release := func() {}
-	if r.held.IsStrict {
-		r.flow.branchGrace = shortestLimit(longestBranchGrace, r.handler.timeLimit/4)
-	}
-	if limit := r.handler.timeLimit; limit > 0 && r.held.IsStrict {
+	if limit := r.handler.timeLimit; limit > 0 {
+		r.flow.branchGrace = min(longestBranchGrace, limit/4)
 		release = r.limitStretches(limit)
-	} else if limit > 0 {
-		// The run's own context is ended too, since that is what the loop watches.
-		limited, cancel := context.WithTimeoutCause(ctx, limit, ErrTimeLimit)
-		stop := context.AfterFunc(limited, func() { r.cancel(context.Cause(limited)) })
-		ctx = limited
-		release = func() { stop(); cancel() }
 	}
-	protect(func() error { return r.call(ctx, r.loop.config.Middleware) }, func(err error) {
-		cause := context.Cause(ctx)
+	protect(func() error { return r.call(r.ctx, r.loop.config.Middleware) }, func(err error) {
+		cause := context.Cause(r.ctx)
 		r.flow.leaveWaits(err)
 		r.flow.awaitSteps()
 		release()
@@ -99,6 +79,43 @@ func (r *run) execute() {
 	})
 }
 
+// limitStretches ends a run once its handler has spent the time limit outside steps and waits, in one piece.
+func (r *run) limitStretches(limit time.Duration) (release func()) {
+	f := &r.flow
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	var timer *time.Timer
+	timer = time.AfterFunc(limit, func() {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		var left time.Duration
+		if f.core != nil {
+			left = f.core.TimeLeft(limit, time.Now())
+		}
+		if left <= 0 {
+			r.cancel(ErrTimeLimit)
+		} else if r.ctx.Err() == nil {
+			timer.Reset(left)
+		}
+	})
+	return func() { timer.Stop() }
+}
+
+// keepResult keeps what a child has returned. If it turns out to be cancelled, its caller's OnTrash job needs that.
+func (r *run) keepResult(err, cause error) {
+	f := &r.flow
+	if r.job.CalledBy == nil || err != nil || (cause != nil && !errors.Is(cause, ErrClaimLost)) {
+		return
+	}
+	f.mu.Lock()
+	defer f.unlock()
+	if f.halted == nil && f.continuation == nil && len(f.root.awaited) == 0 {
+		if r.returned = r.result; r.result == nil {
+			r.returned = []byte("null")
+		}
+	}
+}
+
 // finish takes nil if the claim is lost.
 func (r *run) finish(e *worker.Ending) {
 	r.cancel(nil)
@@ -110,27 +127,16 @@ func (r *run) call(ctx context.Context, middleware []Middleware) error {
 	if len(middleware) > 0 {
 		return middleware[0](ctx, r.job, func(ctx context.Context) error { return r.call(ctx, middleware[1:]) })
 	}
-	var result any
-	var err error
-	r.directly(func() { result, err = r.handler.call(ctx, r) })
+	result, err := r.handler.call(ctx, r)
 	if err != nil {
 		// A middleware may hide the error, or call again.
 		r.flow.locked(func() { r.flow.followUps = nil })
 		return err
 	}
 	if r.result, err = encodeValue(result, "the result"); err != nil {
-		return Reject(fmt.Errorf("the task has run, but its outcome can't be stored: %w", err))
+		return final(fmt.Errorf("the task has run, but its outcome can't be stored: %w", err))
 	}
 	return nil
-}
-
-// directly calls a handler or a branch of Parallel. A strict run doesn't tell goroutines apart, and so needs no mark.
-func (r *run) directly(call func()) {
-	if r.held.IsStrict {
-		call()
-	} else {
-		guess.Directly(call)
-	}
 }
 
 // decide takes the handler's error, and the cause with which its context had ended, if any.
@@ -144,7 +150,7 @@ func (r *run) decide(err, cause error) *worker.Ending {
 		return e
 	}
 	// What a handler or a middleware makes of a wait that has not ended isn't a result.
-	if e := r.flow.suspension(err, r.handler); e != nil {
+	if e := r.flow.suspension(); e != nil {
 		if !errors.Is(err, ErrSuspended) {
 			r.logger().Warn("the job is suspended, although its handler has not returned ErrSuspended", "error", err)
 		}
@@ -156,6 +162,9 @@ func (r *run) decide(err, cause error) *worker.Ending {
 		return r.flow.completed(r.result)
 	}
 	text := fmt.Sprint(err)
+	if e := r.flow.heldFor(err, text); e != nil {
+		return e
+	}
 	if r.loop.isCheck {
 		r.finding = r.earlyFailure(err, text)
 	}

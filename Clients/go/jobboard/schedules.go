@@ -100,15 +100,13 @@ func (c *Client) SetSchedule(ctx context.Context, name string, s Schedule) (*Sch
 		return nil, err
 	}
 	answer := &scheduleAnswer{}
-	return answer.info(c.cluster.withMarks(true, func(isMarked bool) error {
-		job, err := s.Job.encode(c.board, "", isMarked)
-		if err != nil {
-			return err
-		}
-		r := &transport.Request{Method: http.MethodPost, Path: path + "/set", Body: s.body(job), Answer: answer}
-		r.Key = transport.NewKey()
-		return c.cluster.Call(ctx, r)
-	}))
+	job, err := s.Job.encode(c.board, "")
+	if err != nil {
+		return nil, err
+	}
+	r := &transport.Request{Method: http.MethodPost, Path: path + "/set", Body: s.body(job), Answer: answer}
+	r.Key = transport.NewKey()
+	return answer.info(c.cluster.Call(ctx, r))
 }
 
 func (s Schedule) body(job []byte) []byte {

@@ -19,9 +19,7 @@ type scope struct {
 	awaited []*replay.Wait
 	// backoffs has those of the steps that a failed Parallel has left between two attempts.
 	backoffs []*replay.Wait
-	// own is the branch that the scope was made for, and goroutines has the branches that were started there, by id.
-	own        replay.Branch
-	goroutines map[string]*replay.Branch
+	own      replay.Branch
 }
 
 type scopeKey = handling.Key
@@ -68,39 +66,24 @@ func (s *scope) admit(ctx context.Context) (err error) {
 	return err
 }
 
-// branch returns the caller's.
+// branch returns the scope's, for a request.
 func (s *scope) branch() *replay.Branch {
-	if s.step != "" {
-		// A step's goroutines are part of the step.
-		return &s.own
-	}
-	if s.run.held.IsStrict {
+	if s.step == "" {
 		s.run.flow.core.Enter(&s.own)
-		return &s.own
 	}
-	id := s.run.loop.worker.guesses.UserGoroutine()
-	if id == "" {
-		return &s.own
-	}
-	if s.goroutines == nil {
-		s.goroutines = map[string]*replay.Branch{}
-	}
-	if s.goroutines[id] == nil {
-		s.goroutines[id] = s.run.flow.core.NewGoroutine(&s.own)
-	}
-	return s.goroutines[id]
+	return &s.own
 }
 
 // letOthersReplay gives the other branches time to ask for their recorded steps, until isDone says that it needn't.
 // It releases the lock meanwhile, so it checks again that the scope may go on.
-func (s *scope) letOthersReplay(ctx context.Context, b *replay.Branch, atLeast time.Duration, isDone func() bool) error {
+func (s *scope) letOthersReplay(ctx context.Context, atLeast time.Duration, isDone func() bool) error {
 	f := &s.run.flow
-	f.core.Yield(b, 1)
+	f.core.Yield(&s.own, 1)
 	for began := time.Now(); !isDone() && time.Since(began) < max(f.core.YieldTime(), atLeast) && ctx.Err() == nil; {
 		f.unlock()
 		transport.Sleep(ctx, 2*time.Millisecond)
 		f.mu.Lock()
 	}
-	f.core.Yield(b, -1)
+	f.core.Yield(&s.own, -1)
 	return s.admit(ctx)
 }

@@ -72,7 +72,7 @@ func (s *session) open(ctx context.Context) (*ledger, *wire.Error) {
 	return l, nil
 }
 
-// start finds the worker's name, and makes sure that the cluster could take the ending of a job.
+// start finds the worker's name.
 func (s *session) start(ctx context.Context) *wire.Error {
 	var caller struct {
 		Prefix string `json:"who_prefix"`
@@ -88,10 +88,7 @@ func (s *session) start(ctx context.Context) *wire.Error {
 		host, _ := os.Hostname()
 		s.who = caller.Prefix + strings.TrimPrefix(fmt.Sprintf("%s:%d", host, os.Getpid()), caller.Prefix)
 	}
-	nothing := &worker.Job{Board: s.boards()[0], UUID: wire.NewUUID(), Fence: 1}
-	probe := jsontext.Object{}.String("who", s.who).Array("operations", [][]byte{worker.About(nothing, "extend").End()}).End()
-	r := &transport.Request{Method: http.MethodPost, Path: transport.ExchangePath, Body: probe, NeedsFormat4: true}
-	return s.cluster.Send(ctx, r)
+	return nil
 }
 
 func (s *session) boards() []string { return slices.Sorted(maps.Keys(s.config.Boards)) }

@@ -18,8 +18,8 @@ const stepGrace = time.Minute
 
 var errLeftRunning = errors.New("jobboard: the handler has returned while a step was running")
 
-// StepError is a step's error that is stored with the job: the last one of a strict step, or one from [Keep]. It doesn't wrap
-// the original error, which later runs wouldn't have: branch on its Type, Message and Details.
+// StepError is the error of a step's last attempt, which is stored with the job. It doesn't wrap the original error, which
+// later runs wouldn't have: branch on its Type, Message and Details.
 type StepError struct {
 	Step    string `json:"-"`       // The step's name.
 	Type    string `json:"type"`    // The original error's type, such as "*fs.PathError".
@@ -45,11 +45,8 @@ type keptError struct{ error }
 
 func (k keptError) Unwrap() error { return k.error }
 
-// Keep wraps the error of a step's function, so that it is stored like a result. This run and all later ones then get a
-// [*StepError] from the step, which trashes the job if the handler returns it. Keep(nil) is nil.
-//
-// In a strict task it is the same as [Reject]. Otherwise nothing is stored if the context that was given to [Step] has ended.
-// To keep a timeout, set it inside the function.
+// Keep wraps the error of a step's function, so that it is the step's last, as with [Reject]. This run and all later ones then
+// get a [*StepError] from the step, which trashes the job if the handler returns it. Keep(nil) is nil.
 func Keep(err error) error {
 	if err == nil {
 		return nil
@@ -60,17 +57,16 @@ func Keep(err error) error {
 // Step calls the function and stores its result with the handler's job. A later run gets that result without the call.
 // Either way, the result is what its JSON decodes to. The function can run twice if the worker dies before that is stored.
 //
-// In a strict task, a function that fails or panics is tried again by the task's options, and Step returns [ErrSuspended]
-// meanwhile. Its last error is stored, and every run gets it as a [*StepError]. [Reject] makes an error the last.
-// Without strict, Step returns the function's error, and the step can be tried again under the same name.
+// A function that fails or panics is tried again by the task's options, and Step returns [ErrSuspended] meanwhile. Its last
+// error is stored, and every run gets it as a [*StepError]. [Reject] makes an error the last.
 //
-// Otherwise a name may be used only once in a run. Steps may run concurrently. Once the handler has returned, those that are
-// still running get a minute.
+// A name may be used only once in a run. Steps may run concurrently. Once the handler has returned, those that are still
+// running get a minute.
 func Step[T any](ctx context.Context, name string, function func(ctx context.Context) (T, error)) (result T, err error) {
 	return StepWith(ctx, name, function)
 }
 
-// StepWith is [Step] with its own [Attempts], backoff, [TimeLimit] or [RetryIf]. Options need a strict task.
+// StepWith is [Step] with its own [Attempts], backoff, [TimeLimit] or [RetryIf].
 //
 // At its time limit, the function's context ends. An error is then a failed attempt, and a result still counts. If it has not
 // returned a minute later, the job is held. A step inside another has no attempts: its error goes to the outer function.
@@ -81,35 +77,20 @@ func StepWith[T any](
 	if err != nil {
 		return result, err
 	}
-	var step replay.Step
 	f := &s.run.flow
 	defer f.locked(func() {
-		if f.core != nil {
-			f.core.HasStepFailed = step.State != "done"
-		}
 		f.hasHaltedInStep = f.hasHaltedInStep || (f.halted != nil && s.step != "" && err == ErrSuspended)
 	})
-	untyped := stepFunction(func(ctx context.Context) (any, error) { return function(ctx) })
-	if s.run.held.IsStrict {
-		step, err = s.strictStep(ctx, name, s.run.handler.with(options), untyped)
-	} else if len(options) > 0 {
-		err = Reject(invalid("the options of the step %q need a strict task; set WorkerConfig.Strict", name))
-	} else {
-		step, err = s.runStep(ctx, name, func(ctx context.Context) (stepOutcome, error) { return f.callOnce(ctx, untyped) })
-	}
+	untyped := func(ctx context.Context) (any, error) { return function(ctx) }
+	step, err := s.takeStep(ctx, name, s.run.handler.with(options), untyped)
 	switch {
 	case err != nil:
 		return result, err
 	case step.Failure() == replay.KeptError:
-		var stored storedError
-		if json.Unmarshal(step.Value, &stored) != nil {
-			stored.Message = string(step.Value)
-		}
-		failure := &StepError{name, stored.Type, stored.Message, string(stored.Details)}
-		return result, f.errors.ofSteps(failure, name)
+		return result, f.errors.ofSteps(readError(step), name)
 	case step.Failure() == replay.Unstored:
 		const text = "the step %q has run before, but that run couldn't store its result; to repeat it, run: %s"
-		return result, Reject(newError(ErrTooLarge, text, name, restoreCommand(s.run.job, name)))
+		return result, final(newError(ErrTooLarge, text, name, restoreCommand(s.run.job, name)))
 	}
 	err = f.readValue(step, &result)
 	return result, err
@@ -125,18 +106,14 @@ func (f *workflow) readValue(step replay.Step, into any) error {
 	switch {
 	case step.Kind == "signal":
 		err.cause = errors.Join(problem, ErrSignalType)
-		if f.claim.held.IsStrict {
-			f.locked(func() { f.misreadSignals = append(f.misreadSignals, failedSteps{err, []string{step.Name}}) })
-		}
-		return Reject(err)
+		f.locked(func() { f.misreadSignals = append(f.misreadSignals, failedSteps{err, []string{step.Name}}) })
+		return final(err)
 	case step.StartedOn.IsZero():
-		return Reject(err)
-	case f.claim.held.IsStrict:
-		f.mu.Lock()
-		defer f.unlock()
-		return f.hold(err.Message)
+		return final(err)
 	}
-	return leaveToAnother(err)
+	f.mu.Lock()
+	defer f.unlock()
+	return f.hold(err.Message)
 }
 
 type stepFunction func(context.Context) (any, error)
@@ -148,46 +125,41 @@ type stepOutcome struct {
 	took  time.Duration
 }
 
-// callOnce calls the function of a step that isn't strict.
-func (f *workflow) callOnce(ctx context.Context, function stepFunction) (stepOutcome, error) {
-	result, err := function(ctx)
-	// An error that comes from the end of the run says nothing about the step.
-	if kept := (keptError{}); errors.As(err, &kept) && ctx.Err() == nil {
-		failure := storedError{Type: fmt.Sprintf("%T", kept.error), Message: worker.FailureText(err.Error())}
-		return stepOutcome{kind: "error", value: failure}, nil
-	}
-	if err != nil && ctx.Err() == nil && !errors.Is(err, ErrSuspended) {
-		f.errors.noteUnrecorded(err)
-	}
-	return stepOutcome{kind: "value", value: result}, err
-}
-
 // beginStep returns the step if it is recorded. Otherwise it counts it as open, and returns the scope for its function.
 func (s *scope) beginStep(ctx context.Context, name string) (step replay.Step, inner *scope, err error) {
 	f := &s.run.flow
-	guesses := s.run.loop.worker.guesses
-	isStrict := s.run.held.IsStrict
 	f.mu.Lock()
 	defer f.unlock()
 	if err := s.admit(ctx); err != nil {
 		return step, nil, err
 	}
+	if !replay.IsInternal(name) {
+		if err := f.ask(); err != nil {
+			return step, nil, err
+		}
+	}
+	b := s.branch()
 	isRecorded, err := f.core.AskStep(name)
+	if err != nil {
+		return step, nil, f.refused(err)
+	}
+	if !isRecorded {
+		err = s.admitNew(ctx, func() error { return f.core.CheckNewStep(b, name) })
+	}
 	switch {
 	case err != nil:
-		return step, nil, f.refused(err)
+		f.core.SkipStep(b, name)
+		return step, nil, err
 	case isRecorded:
-		step = f.core.ReplayStep(s.branch(), name, s.step != "" && (isStrict || guesses.UserGoroutine() != ""))
+		step = f.core.ReplayStep(b, name, s.step != "")
 	case s.run.loop.isCheck && !replay.IsInternal(name):
-		s.awaited = append(s.awaited, f.core.SkipStep(s.branch(), name))
+		s.awaited = append(s.awaited, f.core.SkipStep(b, name))
 		return step, nil, ErrSuspended
-	case isStrict && s.step == "" && s.run.loop.isStopping() && !s.run.held.IsAtMostOnce:
-		f.core.SkipStep(s.branch(), name)
+	case s.step == "" && s.run.loop.isStopping() && !s.run.held.IsAtMostOnce:
+		f.core.SkipStep(b, name)
 		return step, nil, f.abandon()
-	case isStrict:
-		inner = &scope{run: s.run, step: name, own: f.core.RunStep(s.branch(), name, "", time.Now())}
 	default:
-		inner = &scope{run: s.run, step: name, own: f.core.RunStep(s.branch(), name, guesses.Goroutine(), time.Now())}
+		inner = &scope{run: s.run, step: name, own: f.core.RunStep(b, name, time.Now())}
 	}
 	f.review()
 	return step, inner, nil
@@ -228,7 +200,7 @@ func (s *scope) runStep(ctx context.Context, name string, work func(context.Cont
 		}
 		const text = "the step %q has run, but its result can't be stored: %w; " +
 			"return only plain data that later steps need, and to repeat the step, run: %s"
-		err = Reject(fmt.Errorf(text, name, err, restoreCommand(r.job, name)))
+		err = final(fmt.Errorf(text, name, err, restoreCommand(r.job, name)))
 	} else if err != nil {
 		err = f.unrecorded(err)
 	}
@@ -236,10 +208,7 @@ func (s *scope) runStep(ctx context.Context, name string, work func(context.Cont
 }
 
 func (f *workflow) record(ctx context.Context, name string, outcome stepOutcome, value []byte) (step replay.Step, err error) {
-	result := replay.Result(name, outcome.kind, value)
-	if f.claim.held.IsStrict {
-		result = result.Timed(outcome.took)
-	}
+	result := replay.Result(name, outcome.kind, value).Timed(outcome.took)
 	if err = f.claim.recordResult(ctx, result); err == nil {
 		f.locked(func() { step = f.core.Recorded(result, value) })
 	}

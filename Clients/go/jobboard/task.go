@@ -91,8 +91,8 @@ type Job[D any] struct {
 	Details D // What the job was posted with.
 }
 
-// Handle makes the worker run the task's jobs with the handler. It panics if the name already has a handler, if a
-// task that isn't strict has [Attempts], or if an option contradicts [AtMostOnce].
+// Handle makes the worker run the task's jobs with the handler. It panics if the name already has a handler, or if
+// an option contradicts [AtMostOnce].
 //
 // The handler's context ends when it should stop, and [context.Cause] then says why: [ErrClaimLost], [ErrTimeLimit] or
 // [ErrWorkerStopped]. What it returns after that is ignored. Otherwise an error or a panic fails the job, which runs again

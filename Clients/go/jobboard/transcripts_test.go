@@ -237,7 +237,7 @@ func (w *virtualWorker) works(e transcriptEvent) (works []*worker.Work) {
 		} else if place != "" {
 			job.Steps = []StepInfo{{Name: "$refused outcome", State: place, Value: []byte(`{"result": 7}`)}}
 		}
-		r := &run{claim: claim{job: job, held: job.forCore(), loop: &workerLoop{log: expect.Quiet}}}
+		r := &run{claim: claim{job: job, held: job.forCore(), loop: &workerLoop{worker: &Worker{}, log: expect.Quiet}}}
 		r.handler = &handler{timeLimit: seconds(e.options["timeout"])}
 		r.flow.claim = &r.claim
 		r.work = worker.Work{Job: &r.held, Run: r, Kept: keptOutcome(job), HasTask: slices.Contains(w.tasks, job.Name)}

@@ -41,17 +41,6 @@ func throughLater(t *testing.T, serve func(http.ResponseWriter, *http.Request, h
 	return func(config *jobboard.Config) { through(t, serve)(config) }
 }
 
-// inFormat4 hides that the worker knows format 5, so that its jobs come as they do before that.
-func inFormat4(t *testing.T) func(*jobboard.Config) {
-	return throughLater(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
-		r.Header.Del("Jobboard-Steps-Version")
-		if r.URL.Query().Has("settled_after") {
-			t.Error("it has asked for ", r.URL)
-		}
-		node.ServeHTTP(w, r)
-	})
-}
-
 // trial is a worker on its own board, with its log.
 type trial struct {
 	ctx    context.Context

@@ -14,15 +14,16 @@ func HasVersion(ctx context.Context, name string) (has bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if err := checkName(name); err != nil {
-		return false, Reject(err)
-	}
+	problem := replay.CheckName(name)
 	name = replay.VersionPrefix + name
 	f := &s.run.flow
 	f.locked(func() {
 		if err = s.admit(ctx); err == nil {
+			err = f.refused(problem)
+		}
+		if err == nil {
 			b := s.branch()
-			err = s.letOthersReplay(ctx, b, 0, func() bool { return f.core.IsSureOfVersion(b, name) })
+			err = s.letOthersReplay(ctx, 0, func() bool { return f.core.IsSureOfVersion(b, name) })
 		}
 	})
 	if err != nil {

@@ -26,7 +26,7 @@ func awaitOne(ctx context.Context, step replay.NewStep) (replay.Step, error) {
 		if step.Kind == "sleep" && s.run.loop.isTest {
 			step.Deadline = replay.After(0)
 		}
-		return s.beginWait(ctx, b, core.AskWait(b, step))
+		return s.beginWait(ctx, core.AskWait(b, step))
 	})
 	if err != nil {
 		return replay.Step{}, err

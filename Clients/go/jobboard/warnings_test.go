@@ -2,7 +2,6 @@ package jobboard_test
 
 import (
 	"context"
-	"errors"
 	"testing"
 	"time"
 
@@ -50,34 +49,5 @@ func TestAWorkerWarnsIfTheEnvironmentShortensItsGracePeriod(t *testing.T) {
 		must(must(echo.Post(ctx, client, nil)).Result(ctx))
 		stop()
 		equal(t, log.count("JOBBOARD_WORK_DRAIN"), each.warnings)
-	}
-}
-
-func TestAWorkerSaysHowToRepeatAFailedChildThatARestoreWouldKeep(t *testing.T) {
-	t.Parallel()
-	for alerts, warnings := range map[bool]int{true: 1, false: 0} {
-		var log logBook
-		ctx, client := setUp(t, log.attach)
-		child := jobboard.NewTask[bool, any]("child")
-		worker := newWorker(client)
-		child.Handle(worker, func(_ context.Context, job *jobboard.Job[bool]) (any, error) {
-			if job.Details {
-				return nil, nil
-			}
-			return nil, jobboard.Reject(errBoom)
-		})
-		echo.Handle(worker, func(ctx context.Context, _ *job) (any, error) {
-			_, err := child.Call(ctx, "book", false)
-			if errors.As(err, new(*jobboard.JobError)) && alerts {
-				_, err = child.Call(ctx, "alert", true)
-			}
-			if errors.Is(err, jobboard.ErrSuspended) {
-				return nil, err
-			}
-			return nil, jobboard.Reject(errBoom)
-		})
-		start(t, worker)
-		trashed(ctx, t, must(echo.Post(ctx, client, nil)))
-		equal(t, log.count("--from-step='book'"), warnings)
 	}
 }

@@ -8,9 +8,6 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 )
 
-// lockTime is how long nothing may happen in a run before it is checked for a deadlock.
-const lockTime = 5 * time.Second
-
 // wakeWatcher starts a goroutine for watch, unless there is one. The caller holds the lock.
 func (f *workflow) wakeWatcher() {
 	if f.wakeUp == nil {
@@ -39,9 +36,11 @@ func (f *workflow) watch(wakeUp <-chan struct{}) {
 			return
 		}
 		f.recordEarly()
-		f.breakDeadlock()
 		var isNeeded bool
-		f.locked(func() { isNeeded = f.core.AwaitsCluster() })
+		f.locked(func() {
+			f.core.WarnIfStalled(time.Now())
+			isNeeded = f.core.AwaitsCluster()
+		})
 		if isNeeded {
 			f.readSteps()
 		}
@@ -74,52 +73,20 @@ func (f *workflow) recordEarly() {
 	}
 }
 
-func (f *workflow) breakDeadlock() {
-	quiet := min(lockTime, f.stepGrace)
-	f.mu.Lock()
-	seen := f.core.LastSeen
-	isStalled := f.core.IsStalled(quiet, time.Now())
-	f.unlock()
-	if !isStalled {
-		return
-	}
-	var locked map[string]bool
-	if !f.claim.held.IsStrict {
-		locked = f.claim.loop.worker.guesses.LockedGoroutines(time.Now().Add(-quiet), f.stepGrace)
-	}
-	f.mu.Lock()
-	defer f.unlock()
-	if !f.claim.held.IsStrict && f.core.Unwind(locked, seen) {
-		for _, each := range f.blocked {
-			each.suspendIn(each.scope)
-		}
-	} else {
-		f.core.WarnIfStalled(time.Now())
-	}
-}
-
 // readSteps finds out which waits have been settled since the claim. An error only leaves that to the next call.
 func (f *workflow) readSteps() {
 	c := f.claim
-	var offset, order int
-	f.locked(func() { offset, order = f.core.Known() })
 	for {
-		parameters := query{"limit": "1000", "cursor": strconv.Itoa(offset)}
-		if c.job.hasFormat5() {
-			parameters = query{"limit": "1000", "settled_after": strconv.Itoa(order)}
-		}
-		steps, hasMore, err := c.readSteps(c.ctx, parameters)
+		var order int
+		f.locked(func() { order = f.core.LastOrder() })
+		steps, hasMore, err := c.readSteps(c.ctx, query{"limit": "1000", "settled_after": strconv.Itoa(order)})
 		var hasNewFailure bool
 		f.locked(func() { hasNewFailure = f.core.HasNewFailure(steps) })
 		// A cancel of this job also fails its children, and the handler must not act on that.
 		if err != nil || (hasNewFailure && c.perform(c.ctx, c.about("extend")) != nil) {
 			return
 		}
-		f.locked(func() {
-			f.core.Learn(steps, offset, time.Now())
-			_, order = f.core.Known()
-		})
-		offset += len(steps)
+		f.locked(func() { f.core.Learn(steps, time.Now()) })
 		if !hasMore {
 			return
 		}

@@ -8,10 +8,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
-	"jobboard.example/jobboard.git/Clients/go/internal/guess"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
@@ -36,8 +34,7 @@ type WorkerConfig struct {
 	Grace time.Duration
 	// Middleware wraps every run of a handler. The first is the outermost.
 	Middleware []Middleware
-	// Strict gives its tasks the rules that the manual describes: steps are retried on their own, and code that doesn't fit a
-	// job holds it. Set it in all new programs. It needs a cluster of format 6, and the option [Strict] overrides it.
+	// Strict has no effect.
 	Strict bool
 }
 
@@ -56,30 +53,38 @@ var (
 	ErrWorkerStopped = worker.ErrWorkerStopped
 )
 
-// HandlerOption is a rule that a worker applies to every job of a task. In a strict task, it is also the default for each
-// step, which [StepWith] overrides.
+// HandlerOption is a rule that a worker applies to every job of a task. It is also the default for each step, which
+// [StepWith] overrides.
 type HandlerOption struct{ apply func(*handler) }
 
-// TimeLimit ends the handler's context after this long, and fails the job. In a strict task, it applies to each attempt of a
+// TimeLimit ends the handler's context after this long, and fails the job. In a workflow, it applies to each attempt of a
 // step, and to each stretch of code between steps. Default: none.
 func TimeLimit(d time.Duration) HandlerOption {
 	return HandlerOption{func(h *handler) { h.timeLimit = d }}
 }
 
 // RetryIf trashes the job after any error or panic for which the predicate is false. Default: all are retried.
-// In a strict step, such an error is the step's last.
+// In a step, such an error is the step's last.
 func RetryIf(predicate func(error) bool) HandlerOption {
 	return HandlerOption{func(h *handler) { h.retryIf = predicate }}
 }
 
+// Strict has no effect if it is given true. It panics for false, since a handler can't get errors that aren't recorded.
+func Strict(isOn bool) HandlerOption {
+	if !isOn {
+		panic("jobboard: Strict(false) is not supported, since a caught error could make a job take two paths; remove the option")
+	}
+	return HandlerOption{}
+}
+
 type handler struct {
-	call                   func(context.Context, *run) (any, error)
-	board                  string
-	timeLimit              time.Duration
-	isStrict, isAtMostOnce bool
-	attempts               int
-	backoff                func(failure int, err error) time.Duration
-	retryIf                func(error) bool
+	call         func(context.Context, *run) (any, error)
+	board        string
+	timeLimit    time.Duration
+	isAtMostOnce bool
+	attempts     int
+	backoff      func(failure int, err error) time.Duration
+	retryIf      func(error) bool
 }
 
 // with returns a copy that has these options too.
@@ -105,10 +110,8 @@ type Worker struct {
 	hasShortenedGrace bool
 	// stepGrace is shorter in tests.
 	stepGrace time.Duration
-	guesses   guess.Guesser
-	// knowsStrict is set once it has a strict task. The keys of notes are of the type taskNote.
-	knowsStrict atomic.Bool
-	notes       sync.Map
+	// The keys of notes are of the type taskNote.
+	notes sync.Map
 
 	mu       sync.RWMutex
 	handlers map[string]*handler
@@ -126,18 +129,13 @@ func NewWorker(client *Client, config WorkerConfig) *Worker {
 	config.Boards = maps.Clone(config.Boards)
 	config.InOrder = slices.Clone(config.InOrder)
 	return &Worker{
-		client: client, config: config, stepGrace: stepGrace, guesses: guess.New(), handlers: map[string]*handler{},
+		client: client, config: config, stepGrace: stepGrace, handlers: map[string]*handler{},
 		hasShortenedGrace: hasShortenedGrace,
 	}
 }
 
 func (w *Worker) register(name, board string, options []HandlerOption, call func(context.Context, *run) (any, error)) {
-	h := handler{call: call, board: board, isStrict: w.config.Strict}.with(options)
-	if h.isStrict {
-		w.knowsStrict.Store(true)
-	} else if h.attempts != 0 {
-		panic(fmt.Sprintf("jobboard: the task %q has the option Attempts, which needs WorkerConfig.Strict or Strict(true)", name))
-	}
+	h := handler{call: call, board: board}.with(options)
 	if h.isAtMostOnce && h.retries() {
 		panic(fmt.Sprintf("jobboard: the task %q has the option AtMostOnce, so it can't have %s", name, retryOptions))
 	}

@@ -38,7 +38,7 @@ func TestEveryWayToFailAffectsOnlyItsJob(t *testing.T) {
 		"goexit": {func(ctx context.Context) (any, error) { return nil, exit(ctx) }, 2, []string{"Goexit", "worker_test.go:"}},
 		"step": {func(ctx context.Context) (any, error) {
 			return jobboard.Step(ctx, "s", func(context.Context) (any, error) { panic("in a step") })
-		}, 2, []string{"panic: in a step"}},
+		}, 0, []string{"panic: in a step"}},
 		"branch":   {func(ctx context.Context) (any, error) { return nil, jobboard.Parallel(ctx, exit) }, 2, []string{"Goexit"}},
 		"marshal":  {func(context.Context) (any, error) { return brokenResult{}, nil }, 2, []string{"in MarshalJSON"}},
 		"long":     {failing(errors.New(strings.Repeat("é\xff\x00", 9000))), 2, []string{"[...]"}},

@@ -17,9 +17,9 @@ type workflow struct {
 	errors stepErrors
 	// stepGrace is how long the steps that the handler has left running may go on.
 	stepGrace time.Duration
-	// endsAt is when the run reaches its time limit or the job's MaxRun, if there is either.
+	// endsAt is when the run reaches the job's MaxRun, if it has one.
 	endsAt time.Time
-	// branchGrace is set for a strict run.
+	// branchGrace is how long a branch may work outside steps before the job is held for the steps that it hasn't asked for.
 	branchGrace time.Duration
 	// Goroutines take turns at asking for a version, and at recording a wait whose signal came with the claim.
 	versioning, receiving sync.Mutex
@@ -35,13 +35,15 @@ type workflow struct {
 	// continuation has the details with which the job starts again.
 	continuation *json.RawMessage
 	hasReturned  bool
-	// halted is the ending of a strict run that is being unwound.
+	// hasAsked is set by the first step or wait, and hasPosted by a post or signal before that.
+	hasAsked, hasPosted bool
+	// halted is the ending of a run that is being unwound.
 	halted *worker.Ending
 	// hasHaltedInStep is set once the function of a step has been interrupted by that. Its error then says nothing of the step.
 	hasHaltedInStep bool
-	// misreadSignals has the errors for signals whose values don't fit, in a strict run.
+	// misreadSignals has the errors for signals whose values don't fit.
 	misreadSignals []failedSteps
-	// hasLateRequest is set if a scope has asked for a step after its suspension. A strict run can't tell whether that came
+	// hasLateRequest is set if a scope has asked for a step after its suspension. The run can't tell whether that came
 	// from another goroutine. So from then on, the task's runs have awaitsGoroutines set, and give those time.
 	hasLateRequest, awaitsGoroutines bool
 	// hasLeftBranches is set once Parallel has returned a failure while another of its branches had to wait.
@@ -59,10 +61,6 @@ func (f *workflow) unlock() {
 		for _, warning := range f.core.TakeWarnings() {
 			f.claim.logger().Warn(warning.Message(), warning.Attributes...)
 		}
-		if f.core.Pitfall != "" {
-			f.claim.warnOfPitfall(string(f.core.Pitfall))
-			f.core.Pitfall = ""
-		}
 	}
 }
 
@@ -78,15 +76,15 @@ func (f *workflow) makeCore() {
 		return
 	}
 	job := f.claim.job
-	claimed := replay.Claim{Steps: stepsToReplay(job.Steps), Kept: keptSteps(job.Checkpoint), HasFormat5: job.hasFormat5()}
-	claimed.IsStrict = f.claim.held.IsStrict
+	claimed := replay.Claim{Steps: stepsToReplay(job.Steps), Kept: keptSteps(job.Checkpoint)}
+	claimed.HasUnrecordedErrors = f.claim.hasUnrecordedErrors
 	for _, signal := range job.Signals {
 		claimed.Signals = append(claimed.Signals, replay.Signal{Name: signal.Name, Value: signal.Value})
 	}
-	f.core = replay.New(claimed, f.stepGrace)
+	f.core = replay.New(claimed)
 	f.core.EndsAt = f.endsAt
 	f.core.BranchGrace = f.branchGrace
-	if f.awaitsGoroutines = claimed.IsStrict && f.claim.loop.worker.expectsGoroutines(job.Name); f.awaitsGoroutines {
+	if f.awaitsGoroutines = f.claim.loop.worker.expectsGoroutines(job.Name); f.awaitsGoroutines {
 		f.core.ExpectGoroutines()
 	}
 }
@@ -107,25 +105,23 @@ func stepsToReplay(all []StepInfo) []replay.Step {
 	return steps
 }
 
-// refused returns the handler's error for one of the core's, or nil. Only an upgrade of the cluster would help another run.
-// The caller holds the lock.
+// refused returns the handler's error for one of the core's, or nil. The caller holds the lock.
 func (f *workflow) refused(err error) error {
 	refusal, isRefusal := err.(*replay.Refusal)
 	switch {
 	case !isRefusal:
-		return Reject(err)
-	case refusal.Reason == replay.Changed && f.claim.held.IsStrict:
+		return final(err)
+	case f.core.Holds(refusal):
 		return f.hold(refusal.Message)
 	case refusal.Reason == replay.Ambiguous:
-		// Which wait gets the error may differ between runs, so the handler must not go on from it.
-		f.claim.logger().Error("a job has failed, and goes to the trash without a retry", "error", refusal.Message)
-		return f.halt(worker.Trash(&f.claim.held, refusal.Message))
-	case refusal.Reason == replay.Unsupported:
-		return newError(ErrUnsupported, "%s", refusal.Message)
+		// Which wait gets the error may differ between runs.
+		return f.trash(refusal.Message)
+	case refusal.Reason == replay.BadName:
+		return final(mistake{invalid("%s", refusal.Message)})
 	case refusal.Reason == replay.Full:
-		return Reject(newError(ErrTooLarge, "%s", refusal.Message))
+		return final(newError(ErrTooLarge, "%s", refusal.Message))
 	}
-	return Reject(invalid("%s", refusal.Message))
+	return final(invalid("%s", refusal.Message))
 }
 
 // holdsUpCompensation reports whether a failure could start the job's own OnTrash job beside a step, also through a retry or
@@ -136,14 +132,10 @@ func (f *workflow) holdsUpCompensation() bool {
 	return f.claim.job.OnTrash != nil && f.hasOpenSteps()
 }
 
-// owesEnd reports whether the cluster may be waiting for this run, which has really ended. It says so only once.
+// owesEnd reports whether the cluster is waiting for this run, which has really ended. It says so only once.
 // The caller holds the lock.
 func (f *workflow) owesEnd() bool {
-	job := f.claim.job
-	isAwaited := job.hasFormat5() && (job.OnTrash != nil || job.CalledBy != nil || len(job.Steps) > 0 || f.core != nil)
-	// From a worker that has a strict task, the cluster expects the end of every run.
-	isAwaited = isAwaited || job.hasFormat6()
-	if !isAwaited || !f.isUnreported || f.isRunning || f.hasOpenSteps() {
+	if !f.isUnreported || f.isRunning || f.hasOpenSteps() {
 		return false
 	}
 	f.isUnreported = false

@@ -108,18 +108,6 @@ func TestConcurrentStepsRunOnceAcrossAFailure(t *testing.T) {
 	equal(t, count.Load(), int64(20))
 }
 
-func TestAFailedStepCanBeTriedAgainAndAKeptErrorIsFinal(t *testing.T) {
-	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
-		if _, err := jobboard.Step(ctx, "s", func(context.Context) (int, error) { return 0, errBoom }); err != errBoom {
-			return nil, nil
-		}
-		return jobboard.Step(ctx, "s", func(context.Context) (int, error) { return 0, jobboard.Keep(errBoom) })
-	})
-	job := trashed(ctx, t, handle)
-	equal(t, job.Failures, 0)
-	equal(t, string(job.Steps[0].Value), `{"type":"*errors.errorString","message":"boom"}`)
-}
-
 func TestMistakesTrashTheJobWithAnExplanation(t *testing.T) {
 	one := func(context.Context) (any, error) { return 1, nil }
 	for want, handler := range map[string]func(context.Context) (any, error){
@@ -135,12 +123,6 @@ func TestMistakesTrashTheJobWithAnExplanation(t *testing.T) {
 			return jobboard.Step(ctx, "s", func(ctx context.Context) (any, error) {
 				return nil, jobboard.FollowUp(ctx, echo.Job(1))
 			})
-		},
-		"was recorded as a sleep": func(ctx context.Context) (any, error) {
-			if len(jobboard.CurrentJob(ctx).Steps) == 0 {
-				return nil, jobboard.Sleep(ctx, "s", 0)
-			}
-			return jobboard.Step(ctx, "s", one)
 		},
 		"couldn't store its result": func(ctx context.Context) (any, error) {
 			_, err := jobboard.Step(ctx, "s", func(context.Context) (string, error) { return strings.Repeat("x", 1<<20), nil })

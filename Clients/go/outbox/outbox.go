@@ -19,7 +19,6 @@ import (
 
 	"jobboard.example/jobboard.git/Clients/go/internal/handling"
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
-	"jobboard.example/jobboard.git/Clients/go/internal/marked"
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
 )
 
@@ -33,7 +32,7 @@ const (
 	SQLite                        // Its placeholder is a question mark.
 )
 
-// defaultOptions are those of a row without any, in Go as in Python. Older relays ignore the second one.
+// defaultOptions are those of a row without any, in Go as in Python.
 const defaultOptions = `{"max_failures":20,"max_failures_is_default":true}`
 
 var tableName = regexp.MustCompile(`^[A-Za-z_]\w*(\.[A-Za-z_]\w*)?$`)
@@ -167,7 +166,7 @@ type members map[string]json.RawMessage
 
 func newRow(job jobboard.NewJob) (row, error) {
 	var options members
-	data, err := marked.JSON(job)
+	data, err := job.MarshalJSON()
 	if err == nil {
 		err = json.Unmarshal(data, &options)
 	}

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"jobboard.example/jobboard.git/Clients/go/internal/marked"
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
 )
 
@@ -83,7 +82,7 @@ func TestARowKeepsWhetherItsLimitIsTheDefault(t *testing.T) {
 	} {
 		r, _ := newRow(job)
 		e, _ := r.entry(time.Hour)
-		posted, err := marked.JSON(e.job)
+		posted, err := e.job.MarshalJSON()
 		if strings.Count(string(posted), "max_failures_is_default") != want || (r.options == defaultOptions) != (want == 1) {
 			t.Errorf("%s became %s, %v", r.options, posted, err)
 		}

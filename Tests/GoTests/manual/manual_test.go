@@ -47,7 +47,7 @@ func TestTheFirstProgram(t *testing.T) {
 
 func TestChargeAndFind(t *testing.T) {
 	ctx, client := context.Background(), jobboardtest.NewClient(t)
-	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{Strict: true})
+	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{})
 	charges := 0
 	charge = func(context.Context, int) (Receipt, error) { charges++; return Receipt{}, errors.New("declined") }
 	handleCharges(worker)

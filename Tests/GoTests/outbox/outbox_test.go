@@ -51,7 +51,7 @@ func TestACrashBeforeTheDeletePostsNothingTwiceEvenIfTheJobsHaveEnded(t *testing
 	onEachDatabase(t, func(t *testing.T, at address) {
 		a := newApp(t, at)
 		a.commit(mail.Job(1), mail.Job(2, jobboard.Key("own")), mail.Job(3, jobboard.Tags("t")),
-			mail.Job(4, jobboard.Key("strict"), jobboard.OnConflict(jobboard.ConflictRefuse)))
+			mail.Job(4, jobboard.Key("refused"), jobboard.OnConflict(jobboard.ConflictRefuse)))
 		a.flushAndCrash(a.flushAt)
 		equal(t, a.posted(), []string{"1", "2", "3", "4"})
 		a.cancelAll()

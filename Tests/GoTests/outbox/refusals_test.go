@@ -14,12 +14,12 @@ var paused = jobboard.NewTask[any, any]("paused")
 func TestADuplicateUnderConflictRefuseIsDroppedEvenIfARelayCrashes(t *testing.T) {
 	onEachDatabase(t, func(t *testing.T, at address) {
 		a := newApp(t, at)
-		strict := []jobboard.Option{jobboard.Key("k"), jobboard.OnConflict(jobboard.ConflictRefuse)}
-		a.commit(mail.Job(1, strict...), mail.Job(2, strict...))
+		refuse := []jobboard.Option{jobboard.Key("k"), jobboard.OnConflict(jobboard.ConflictRefuse)}
+		a.commit(mail.Job(1, refuse...), mail.Job(2, refuse...))
 		equal(t, []any{must(a.flush()), a.rows(), a.posted(), a.log.count("dropped a duplicate")}, []any{2, 0, []string{"1"}, 1})
 
 		// The key is free by the time that another relay finds the row.
-		a.commit(mail.Job(3, strict...))
+		a.commit(mail.Job(3, refuse...))
 		a.flushAndCrash(a.flushAt)
 		a.cancelAll()
 		equal(t, []any{must(a.flush()), a.rows(), a.posted()}, []any{1, 0, []string{"1"}})

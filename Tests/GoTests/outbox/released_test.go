@@ -6,7 +6,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -69,49 +68,25 @@ func everyKind(from int) []jobboard.NewJob {
 	}
 }
 
-func TestEitherRelayTakesOverFromTheOtherAfterACrash(t *testing.T) {
+func TestRowsThatAnOldRelayHasLeftInACrashArePostedOnce(t *testing.T) {
 	onEachDatabase(t, func(t *testing.T, at address) {
 		r := newRelease(t, at)
-		relays := []func(context.Context, *sql.DB, string) error{r.flushAt, r.app.flushAt}
-		for i := range relays {
-			r.commit(everyKind(12 * i)...)
-			r.app.commit(everyKind(12*i + 6)...)
-			r.flushAndCrash(relays[i])
-			r.cancelAll()
-			check(relays[1-i](ctx, r.db, r.config.URLs[0]))
-			// Cancelling has posted two OnTrash jobs.
-			equal(t, []int{r.rows(), len(r.posted())}, []int{0, (12 + 2) * (i + 1)})
-		}
-	})
-}
-
-func TestWritersAndRelaysOfBothVersionsRunSideBySide(t *testing.T) {
-	onEachDatabase(t, func(t *testing.T, at address) {
-		r := newRelease(t, at)
-		relaying, stop := context.WithCancel(ctx)
-		ended := make(chan error)
-		client := r.clientAt(r.config.URLs[0])
-		go func() { ended <- r.box.Relay(relaying, r.db, client) }()
-		go func() { ended <- r.app.box.Relay(relaying, r.db, r.client) }()
-		// Each statement is its own transaction, since the old relay can deadlock longer ones on MariaDB.
-		for from := 0; from < 120; from += 12 {
-			check(r.app.box.Post(ctx, r.db, everyKind(from)...))
-			r.post(r.db, everyKind(from+6))
-		}
-		eventually("an empty outbox", func() bool { return r.rows() == 0 })
-		stop()
-		check(errors.Join(<-ended, <-ended))
-		_, want := numbered(0, 120)
-		equal(t, slices.Sorted(slices.Values(r.posted())), slices.Sorted(slices.Values(want)))
+		r.commit(everyKind(0)...)
+		r.app.commit(everyKind(6)...)
+		r.flushAndCrash(r.flushAt)
+		r.cancelAll()
+		check(r.app.flushAt(ctx, r.db, r.config.URLs[0]))
+		// Cancelling has posted two OnTrash jobs.
+		equal(t, []int{r.rows(), len(r.posted())}, []int{0, 12 + 2})
 	})
 }
 
 func TestRowsThatTheOldRelayWasStuckOnAreDroppedOrStay(t *testing.T) {
 	onEachDatabase(t, func(t *testing.T, at address) {
 		r := newRelease(t, at)
-		strict := []jobboard.Option{jobboard.Key("k"), jobboard.OnConflict(jobboard.ConflictRefuse)}
+		refuse := []jobboard.Option{jobboard.Key("k"), jobboard.OnConflict(jobboard.ConflictRefuse)}
 		replace := []jobboard.Option{jobboard.Key("r"), jobboard.OnConflict(jobboard.ConflictReplace)}
-		r.commit(mail.Job(1, strict...), mail.Job(2, strict...), mail.Job(3, replace...).With(jobboard.UUID("order-7")))
+		r.commit(mail.Job(1, refuse...), mail.Job(2, refuse...), mail.Job(3, replace...).With(jobboard.UUID("order-7")))
 		equal(t, errors.Is(r.flushAt(ctx, r.db, r.config.URLs[0]), old.ErrDuplicate), true)
 		r.app.commit(mail.Job(4, replace...))
 		count, err := r.flush()

@@ -6,7 +6,7 @@ import "context"
 // Key finds the part of a handler's run that a context belongs to.
 type Key struct{}
 
-// CheckPost returns an error if the context belongs to a strict handler, outside its steps.
+// CheckPost comes before a post or a signal. It returns an error if the context belongs to a workflow, outside its steps.
 func CheckPost(ctx context.Context) error {
 	if scope, ok := ctx.Value(Key{}).(interface{ CheckPost() error }); ok {
 		return scope.CheckPost()

@@ -11,7 +11,7 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
-// In a strict run, a failed attempt of a step is a sleep that has the error. Only the last error is the step's own.
+// A failed attempt of a step is a sleep that has the error. Only the last error is the step's own.
 
 // Timed adds to a [Result] or an attempt how long the step's function ran.
 func (s NewStep) Timed(took time.Duration) NewStep {
@@ -78,7 +78,10 @@ func (c *Core) SkipStep(b *Branch, name string) *Wait {
 
 // raise notes that the handler gets a step's error.
 func (c *Core) raise(step Step) {
-	if failure := step.Failure(); c.claim.IsStrict && failure != "" && failure != Unstored && !step.IsHandled {
+	if step.Failure() == KeptError {
+		c.lastFailed = step.Name
+	}
+	if failure := step.Failure(); failure != "" && failure != Unstored && !step.IsHandled {
 		c.raised[step.Name] = true
 	}
 }

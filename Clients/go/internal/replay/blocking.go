@@ -113,8 +113,8 @@ func (c *Core) NextPoll(last time.Duration, now time.Time) time.Duration {
 	return max(pause, FirstPoll)
 }
 
-// Known says where to read on: after this order, or before format 5 from this offset.
-func (c *Core) Known() (offset, order int) { return c.journal.firstOpen, c.journal.lastOrder }
+// LastOrder says where to read on.
+func (c *Core) LastOrder() int { return c.journal.lastOrder }
 
 // HasNewFailure reports whether a page of the job's steps shows a failed child for the first time.
 func (c *Core) HasNewFailure(steps []Step) bool {
@@ -123,11 +123,11 @@ func (c *Core) HasNewFailure(steps []Step) bool {
 	})
 }
 
-// Learn takes a page of the job's steps, which begins at an offset.
-func (c *Core) Learn(steps []Step, offset int, now time.Time) {
+// Learn takes a page of the job's steps.
+func (c *Core) Learn(steps []Step, now time.Time) {
 	j := c.journal
-	for i, step := range steps {
-		j.see(step, offset+i)
+	for _, step := range steps {
+		j.lastOrder = max(j.lastOrder, step.Order)
 		if step.Kind != "value" && step.isSettled() && !j.steps[step.Name].isSettled() {
 			j.note(step)
 		}
@@ -140,30 +140,9 @@ func (c *Core) Learn(steps []Step, offset int, now time.Time) {
 	}
 }
 
-// IsStalled reports whether steps are open and waits are blocked, and no branch has been seen for this long.
-func (c *Core) IsStalled(quiet time.Duration, now time.Time) bool {
-	return len(c.open) > 0 && len(c.blocked) > 0 && now.Sub(c.LastSeen) >= quiet
-}
-
-// WarnIfStalled is for the locks that Unwind can't know of.
+// WarnIfStalled is for a step that may need a lock which a waiting branch holds.
 func (c *Core) WarnIfStalled(now time.Time) {
-	if c.IsStalled(time.Minute, now) {
+	if len(c.open) > 0 && len(c.blocked) > 0 && now.Sub(c.LastSeen) >= time.Minute {
 		c.warn("stalled", "steps", c.OpenSteps())
 	}
-}
-
-// Unwind reports whether the blocked waits should be suspended to break a deadlock. If all open steps wait for mutexes, the
-// waiting branches may hold those. It takes the goroutines that wait for a mutex, and LastSeen from before they were found.
-func (c *Core) Unwind(locked map[string]bool, seen time.Time) bool {
-	for _, step := range c.open {
-		if !locked[step.goroutine] {
-			return false
-		}
-	}
-	if !c.LastSeen.Equal(seen) {
-		return false
-	}
-	c.warn("deadlock")
-	c.hasUnwound = c.hasUnwound || len(c.blocked) > 0
-	return true
 }

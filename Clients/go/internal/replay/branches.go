@@ -15,11 +15,11 @@ const (
 	goroutineQuiet = 100 * time.Millisecond
 )
 
-// Branch is a goroutine that takes steps: the handler's, one of Parallel, or one that either has started.
+// Branch takes steps: it is the handler, a branch of Parallel or a step's function, with the goroutines that share its context.
 // The zero value is the handler's.
 type Branch struct {
 	// isInStep is set within the function of a step.
-	isGoroutine, isInStep bool
+	isInStep bool
 	// fork numbers the outermost call of Parallel that the branch belongs to, if any.
 	fork int
 	// path has the calls of Parallel that lead to the branch, from the outermost.
@@ -32,8 +32,6 @@ type Branch struct {
 	// blocked counts the waits and the calls of Parallel that the branch is in.
 	blocked    int
 	hasYielded bool
-	// failedStep names the last step if that has failed without a record, until the next wait.
-	failedStep string
 	// wokeAt is set from the end of a wait that was settled during this run, until the next wait.
 	wokeAt time.Time
 	// passed is how far the branch has got among the steps of earlier runs, or its parent had when it began.
@@ -65,11 +63,7 @@ func (p position) follows(step Step, place int) bool {
 	return place <= p.place || (step.Order > 0 && step.Order < p.order) || beganEarlier
 }
 
-func (b *Branch) isHandler() bool { return !b.isGoroutine && b.fork == 0 }
-
-func (b *Branch) mayRunBeside(other *Branch) bool {
-	return b != other && (b.isGoroutine || other.isGoroutine || (b.fork != 0 && b.fork == other.fork))
-}
+func (b *Branch) isHandler() bool { return b.fork == 0 }
 
 // isCousinOf reports whether one call of Parallel leads to both branches, by different ways.
 func (b *Branch) isCousinOf(other *Branch) bool {
@@ -102,25 +96,20 @@ func (b *Branch) next(name string) string {
 func (b *Branch) passStep(name string) {
 	if !b.isInStep {
 		b.pass(name)
-		b.failedStep = ""
 	}
 }
 
 // openStep is a step whose function is running.
 type openStep struct {
-	branch    *Branch
-	began     time.Time
-	goroutine string
+	branch *Branch
+	began  time.Time
 }
 
 // Branches knows which branches of a run are working. A job can only be suspended as a whole, so while one branch charges
 // a card, another's sleep is blocked. It suspends the job only once no branch works.
 type Branches struct {
-	stepGrace time.Duration
-	// In a strict run, the goroutines that share a context share its branch.
-	isStrict bool
-	open     map[string]openStep
-	blocked  []*Wait
+	open    map[string]openStep
+	blocked []*Wait
 	// unrecorded has the waits that the cluster may not know yet, including suspended ones.
 	unrecorded []*Wait
 	// running counts the branches of Parallel that are not blocked, and calls the calls of Parallel, and forks the
@@ -137,8 +126,6 @@ type Branches struct {
 	longestWork time.Duration
 	// IsSuspending is set by the caller once a wait has returned ErrSuspended. Code outside steps is then ignored.
 	IsSuspending bool
-	// hasUnwound is set once waits were ended to free their locks, and hasFailedSince if a step has then failed.
-	hasUnwound, hasFailedSince bool
 }
 
 // OpenSteps names the steps whose functions are running.
@@ -147,18 +134,10 @@ func (bs *Branches) OpenSteps() []string { return slices.Sorted(maps.Keys(bs.ope
 // HasOpenSteps reports whether there are any.
 func (bs *Branches) HasOpenSteps() bool { return len(bs.open) > 0 }
 
-// NewGoroutine returns the branch for a goroutine that the user's code has started.
-func (bs *Branches) NewGoroutine(parent *Branch) *Branch {
-	bs.hasGoroutines = true
-	// The parent may have gone through a wait since it started this goroutine, so the end of that wait says nothing.
-	passed := position{place: parent.passed.place}
-	return &Branch{isGoroutine: true, anchor: parent.anchor + "\ngo", isPositional: true, passed: passed}
-}
-
-// ExpectGoroutines makes a strict run give the user's goroutines time before it suspends its job.
+// ExpectGoroutines makes the run give the user's goroutines time before it suspends its job.
 func (bs *Branches) ExpectGoroutines() { bs.hasGoroutines = true }
 
-// Enter takes the branch of a strict run's request. If that is in a step or a wait already, it has several goroutines.
+// Enter takes the branch of a request. If that is in a step or a wait already, it has several goroutines.
 func (bs *Branches) Enter(b *Branch) {
 	if bs.hasGoroutines || b.isInStep {
 		return
@@ -177,11 +156,10 @@ func (bs *Branches) TimeLeft(limit time.Duration, now time.Time) time.Duration {
 	return limit - now.Sub(bs.LastSeen)
 }
 
-// Fork blocks a branch that calls Parallel, and returns the new ones. origin is the branch that the caller's context was
-// made for, which differs from parent in a user's goroutine.
-func (bs *Branches) Fork(origin, parent *Branch, count int) []Branch {
-	fork := origin.fork
-	if fork == 0 && !origin.isInStep {
+// Fork blocks a branch that calls Parallel, and returns the new ones.
+func (bs *Branches) Fork(parent *Branch, count int) []Branch {
+	fork := parent.fork
+	if fork == 0 && !parent.isInStep {
 		bs.forks++
 		fork = bs.forks
 	}
@@ -190,7 +168,7 @@ func (bs *Branches) Fork(origin, parent *Branch, count int) []Branch {
 	branches := make([]Branch, count)
 	for i := range branches {
 		branches[i] = Branch{
-			isInStep: origin.isInStep, fork: fork, anchor: memberName(anchor, i), isPositional: true, blocked: 1,
+			isInStep: parent.isInStep, fork: fork, anchor: memberName(anchor, i), isPositional: true, blocked: 1,
 			passed: parent.passed, wokeAt: parent.wokeAt, path: append(slices.Clip(parent.path), forkPlace{bs.calls, i}),
 		}
 		bs.block(&branches[i], -1)
@@ -224,11 +202,8 @@ func (bs *Branches) YieldTime() time.Duration {
 	if slices.ContainsFunc(bs.blocked, (*Wait).IsSettled) {
 		return branchQuiet
 	}
-	if bs.isStrict {
-		// It may have goroutines that it has not seen yet.
-		return max(bs.quiet(), goroutineQuiet)
-	}
-	return bs.quiet()
+	// It may have goroutines that it has not seen yet.
+	return max(bs.quiet(), goroutineQuiet)
 }
 
 // block takes 1 when a branch stops, and -1 when it goes on.
@@ -255,18 +230,8 @@ func (bs *Branches) busyFor(now time.Time) time.Duration {
 	if bs.delayed > 0 {
 		return goroutineQuiet
 	}
-	if bs.isStrict && len(bs.open) > 0 {
+	if len(bs.open) > 0 {
 		return LongestPoll
-	}
-	for _, step := range bs.open {
-		if step.branch.isInStep || step.branch.blocked > 0 {
-			continue
-		}
-		// The handler may have given up on a goroutine whose step hangs, unless it also waits in a goroutine.
-		if !step.branch.isGoroutine || now.Sub(step.began) < bs.stepGrace ||
-			slices.ContainsFunc(bs.blocked, func(w *Wait) bool { return w.branch.isGoroutine }) {
-			return LongestPoll
-		}
 	}
 	if bs.IsSuspending {
 		return 0

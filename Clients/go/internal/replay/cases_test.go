@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
@@ -127,15 +128,13 @@ func stepOf(e event, n int) replay.Step {
 
 // claimOf reads the first lines of a case, and returns the others.
 func claimOf(events []event) (claim replay.Claim, rest []event) {
-	claim.HasFormat5 = true
 	for _, e := range events {
 		switch e.verb {
-		case "format":
-			claim.HasFormat5 = e.words[0] != "4"
-		case "strict":
-			claim.IsStrict = true
+		case "unrecorded":
+			claim.HasUnrecordedErrors = true
 		case "has":
 			claim.Steps = append(claim.Steps, stepOf(e, len(claim.Steps)+1))
+			claim.HasUnrecordedErrors = claim.HasUnrecordedErrors || e.words[0] == replay.UnrecordedStep
 		case "inbox":
 			claim.Signals = append(claim.Signals, replay.Signal{Name: e.words[0], Value: e.value()})
 		default:
@@ -144,9 +143,7 @@ func claimOf(events []event) (claim replay.Claim, rest []event) {
 	}
 	var settled []*replay.Step
 	for i, step := range claim.Steps {
-		if !claim.HasFormat5 {
-			claim.Steps[i].Digest = ""
-		} else if !step.EndedOn.IsZero() && step.State != "withdrawn" {
+		if !step.EndedOn.IsZero() && step.State != "withdrawn" {
 			settled = append(settled, &claim.Steps[i])
 		}
 	}
@@ -155,4 +152,30 @@ func claimOf(events []event) (claim replay.Claim, rest []event) {
 		step.Order = i + 1
 	}
 	return claim, rest
+}
+
+func deadlineOf(e event) (deadline replay.Deadline) {
+	if e.options["ms"] != "" {
+		deadline = replay.After(duration(e.options["ms"], "ms"))
+	}
+	return deadline
+}
+
+func membersOf(prefix string, words []string) (members []replay.NewStep) {
+	for _, word := range words {
+		kind, argument, _ := strings.Cut(prefix+word, ":")
+		step := replay.NewStep{Kind: kind}
+		switch kind {
+		case "sleep":
+			step.Deadline = replay.After(duration(argument, "ms"))
+		case "signal":
+			step.Signal = argument
+		case "child":
+			step.Board = "board"
+			step.Digest = childDigest(argument)
+			step.AddJob = func(body jsontext.Object) (jsontext.Object, error) { return body, nil }
+		}
+		members = append(members, step)
+	}
+	return members
 }

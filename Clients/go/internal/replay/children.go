@@ -90,25 +90,3 @@ func matchChildren(digests []string, recorded []Step) []int {
 	assign(func(int) int { return slices.Index(isTaken, false) })
 	return indexes
 }
-
-// ChildrenGivenUpOn returns the failed children if they may be why the handler has returned an error of its own: the job
-// has since taken only plain steps, and the last of those has succeeded.
-func (c *Core) ChildrenGivenUpOn() []string {
-	if len(c.FailedChildren) == 0 || c.HasStepFailed || !c.claim.HasFormat5 || c.isStrict {
-		return nil
-	}
-	j := c.journal
-	last := j.steps[c.FailedChildren[0]]
-	for _, name := range c.FailedChildren {
-		if j.steps[name].Order > last.Order {
-			last = j.steps[name]
-		}
-	}
-	for _, step := range j.steps {
-		isLater := step.StartedOn.IsZero() || (step.StartedOn.After(last.StartedOn) && !step.StartedOn.Before(last.EndedOn))
-		if step.Kind != "value" && !IsInternal(step.Name) && isLater {
-			return nil
-		}
-	}
-	return c.FailedChildren
-}

@@ -15,10 +15,10 @@ import (
 type Claim struct {
 	Steps   []Step
 	Signals []Signal
-	// Kept has the steps that other libraries keep in the checkpoint: before format 4, and when a kept error has used the name.
-	Kept       []Step
-	HasFormat5 bool
-	IsStrict   bool
+	// Kept has the steps that other libraries have stored in the checkpoint.
+	Kept []Step
+	// HasUnrecordedErrors says that earlier runs may have caught errors of steps, of which the job has no record.
+	HasUnrecordedErrors bool
 }
 
 // Core decides for one run of a job. It is not safe for concurrent use.
@@ -37,44 +37,30 @@ type Core struct {
 	isInboxStale bool
 	// raised has the steps for Handled.
 	raised map[string]bool
-	// Pitfall is the last that a run without strict has met. The caller clears it.
-	Pitfall  Pitfall
-	warnings []Warning
-	warned   map[string]bool
-	// FailedChildren has the steps of the last call that has failed.
-	// The caller sets HasStepFailed to whether the latest step since has given the handler an error.
-	FailedChildren []string
-	HasStepFailed  bool
+	// lastFailed is the last step whose function's error the handler has got.
+	lastFailed string
+	warnings   []Warning
+	warned     map[string]bool
 }
 
-// New takes the time for which the step of a user's goroutine keeps the handler's waits blocked.
-func New(claim Claim, stepGrace time.Duration) *Core {
-	branches := Branches{stepGrace: stepGrace, open: map[string]openStep{}, isStrict: claim.IsStrict}
+// New returns the core for a run.
+func New(claim Claim) *Core {
 	return &Core{
-		Branches: branches, claim: claim, journal: newJournal(claim), warned: map[string]bool{}, raised: map[string]bool{},
+		Branches: Branches{open: map[string]openStep{}}, claim: claim, journal: newJournal(claim),
+		warned: map[string]bool{}, raised: map[string]bool{},
 	}
 }
-
-// Pitfall is something that can't happen in a strict run, in words.
-type Pitfall string
-
-// The pitfalls that the core sees.
-const (
-	ErrorCaught Pitfall = "a step has begun after another's error, which isn't recorded, so a later run may take both paths"
-	RaceChanged Pitfall = "a race has changed while a job was in it, and the job keeps the old members"
-)
 
 // Reason is the kind of a [Refusal].
 type Reason string
 
 // The reasons for which a request is refused.
 const (
-	BadName     Reason = "bad_name"
-	UsedTwice   Reason = "used_twice"
-	Changed     Reason = "changed"
-	Full        Reason = "full"
-	Unsupported Reason = "unsupported"
-	Ambiguous   Reason = "ambiguous"
+	BadName   Reason = "bad_name"
+	UsedTwice Reason = "used_twice"
+	Changed   Reason = "changed"
+	Full      Reason = "full"
+	Ambiguous Reason = "ambiguous"
 )
 
 // Refusal is the error for a request that the job's steps don't allow.
@@ -89,12 +75,9 @@ func refuse(reason Reason, format string, arguments ...any) error {
 	return &Refusal{reason, fmt.Sprintf(format, arguments...)}
 }
 
-// NeedFormat5 refuses a function of the library if the cluster is older.
-func (c *Core) NeedFormat5(function string) error {
-	if c.claim.HasFormat5 {
-		return nil
-	}
-	return refuse(Unsupported, "%s needs format 5; upgrade all nodes and run 'jobboard upgrade finalize'", function)
+// Holds reports whether a refusal holds the job at once, whatever its handler would make of an error.
+func (c *Core) Holds(r *Refusal) bool {
+	return r.Reason == Changed || (c.claim.HasUnrecordedErrors && (r.Reason == BadName || r.Reason == Ambiguous))
 }
 
 // Warning is for the worker's log.
@@ -104,11 +87,8 @@ type Warning struct {
 }
 
 var messages = map[string]string{
-	"renamed":     "a job has passed this wait with another signal, and keeps that outcome",
-	"ambiguous":   "concurrent waits are ambiguous, and may be swapped between runs; give each its own name",
 	"other_child": "a call matches no recorded child, and gets the outcome of one with other details",
 	"older_code":  "a job has a version that its handler has not asked for; is this worker's code older?",
-	"deadlock":    "a step waits for a mutex while another branch waits, which is ended early; don't hold a lock across a wait",
 	"stalled": "a step has run for a minute while another branch waits; if that branch holds a lock that " +
 		"the step needs, such as a file's, release it before the wait",
 }

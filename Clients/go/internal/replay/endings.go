@@ -6,49 +6,17 @@ import (
 	"time"
 )
 
-// The sleeps "$retry", "$retry#2" and so on double from a second, this many times.
-const maxRetryTimers = 20
-
 // Suspension ends a run whose job has to wait.
 type Suspension struct {
 	// The job records Steps, and waits for all or any of Awaited.
 	Steps    []NewStep
 	Awaited  []string
 	NeedsAll bool
-	// RunsAgain says that it doesn't wait after all. The waits were ended to free their locks, so other goroutines may have
-	// been refused their next step, and must go on at once.
-	RunsAgain bool
 }
 
-// RetryRule says whether a job that is suspended must also wake for a step that has failed. For example, one goroutine waits
-// for a signal that only comes once another's step succeeds. A failure would wake the job too, but could trash it.
-type RetryRule struct{ onlyGoroutinesWait, hasFailedSince bool }
-
-// RetryRule takes the waits that have suspended the handler.
-func (c *Core) RetryRule(waits []*Wait) RetryRule {
-	isHandlers := func(w *Wait) bool { return !w.branch.isGoroutine }
-	return RetryRule{len(waits) > 0 && !slices.ContainsFunc(waits, isHandlers), c.hasFailedSince}
-}
-
-// NeedsRetry takes whether the handler's error is a step's, and whether it is final. Both call users' code, which is why
-// the rule is apart from the core.
-func (r RetryRule) NeedsRetry(isStepsError, isFinal func() bool) bool {
-	needsRetry := r.onlyGoroutinesWait && isStepsError() && !isFinal()
-	if r.hasFailedSince {
-		// The handler may have returned only the error of the wait, which came first.
-		needsRetry = !isStepsError() || !isFinal()
-	}
-	return needsRetry
-}
-
-// Suspend takes at least one wait, their rule, and what that has said.
-func (c *Core) Suspend(waits []*Wait, rule RetryRule, needsRetry bool) Suspension {
+// Suspend takes at least one wait.
+func (c *Core) Suspend(waits []*Wait) Suspension {
 	j := c.journal
-	if needsRetry {
-		waits = slices.Concat(j.retryTimer(), waits)
-	} else if c.hasUnwound && !rule.hasFailedSince {
-		return Suspension{RunsAgain: true}
-	}
 	s := Suspension{Steps: j.missing(waits)}
 	if len(waits) == 1 {
 		names := j.awaited(waits[0])
@@ -80,22 +48,6 @@ func (j *journal) awaited(w *Wait) []string {
 		return w.Names[:1]
 	}
 	return names
-}
-
-// retryTimer returns the next sleep for a step's retry. It returns none after the last retry, or if the job is full.
-func (j *journal) retryTimer() []*Wait {
-	for number := 1; number <= maxRetryTimers; number++ {
-		name := numbered(retryStep, number)
-		if j.steps[name].isSettled() {
-			continue
-		}
-		if _, err := j.take(name, "sleep", ""); err != nil {
-			break
-		}
-		body := After(time.Second<<(number-1)).addTo(stepBody(name, "sleep"), "delay_ms").End()
-		return []*Wait{{kind: "sleep", Names: []string{name}, Unrecorded: []NewStep{{Name: name, Kind: "sleep", Body: body}}}}
-	}
-	return nil
 }
 
 // IsReplayed reports whether this run has asked for all the work of the earlier ones. Until then, a signal that another

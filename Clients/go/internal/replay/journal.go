@@ -43,8 +43,8 @@ type journal struct {
 	places map[string]int
 	// A result from inside another step is never asked for again, so skipsResults is set once a wait was held up in vain.
 	skipsResults bool
-	// All steps are known up to lastOrder. Before format 5, those in front of the offset firstOpen are.
-	lastOrder, firstOpen int
+	// All steps are known up to lastOrder.
+	lastOrder int
 	// count and bytes are the room that the steps and signals take, including the steps that have only begun.
 	count, bytes int
 }
@@ -62,7 +62,7 @@ func newJournal(claim Claim) *journal {
 	for i, step := range claim.Steps {
 		j.earlier = append(j.earlier, step.Name)
 		j.places[step.Name] = i + 1
-		j.see(step, i)
+		j.lastOrder = max(j.lastOrder, step.Order)
 		if step.Order > 0 && !IsInternal(step.Name) {
 			j.settled = append(j.settled, &claim.Steps[i])
 		}
@@ -91,13 +91,14 @@ func newJournal(claim Claim) *journal {
 // take uses up a name, and reports whether its step is recorded. If not, it keeps room for the step without its value,
 // so that it can at least be marked as unstored. subject is the signal or board that it names.
 func (j *journal) take(name, kind, subject string) (isRecorded bool, err error) {
-	if err := CheckName(name); err != nil {
+	// The checkpoint can have a step under any name.
+	step, isRecorded := j.steps[name]
+	if err := CheckName(name); err != nil && !isRecorded {
 		return false, err
 	}
 	if j.used[name] {
 		return false, refuse(UsedTwice, "the step %q is used twice in one run; give each its own name", name)
 	}
-	step, isRecorded := j.steps[name]
 	if isRecorded && step.Kind != kind {
 		return false, otherKind(name, step.Kind, kind)
 	}
@@ -132,13 +133,6 @@ func (j *journal) note(step Step) Step {
 	return step
 }
 
-func (j *journal) see(step Step, offset int) {
-	j.lastOrder = max(j.lastOrder, step.Order)
-	if offset == j.firstOpen && step.isSettled() {
-		j.firstOpen++
-	}
-}
-
 // lookUp also finds a reopened step.
 func (j *journal) lookUp(name string) (Step, bool) {
 	if step, ok := j.steps[name]; ok {
@@ -148,7 +142,7 @@ func (j *journal) lookUp(name string) (Step, bool) {
 	return step, ok
 }
 
-// binding finds a step that strict code must fit. A reopened call or race is one: another request would repeat its children.
+// binding finds a step that the code must fit. A reopened call or race is one: another request would repeat its children.
 func (j *journal) binding(name string) (Step, bool) {
 	step, ok := j.lookUp(name)
 	if step.State != "reopened" || step.Kind == "child" {

@@ -52,7 +52,7 @@ func TestTheFirstFailedStepIsTheCauseInWhicheverOrderTheChildrenAreListed(t *tes
 		{{Kind: "child", Digest: "a"}, {Kind: "child", Digest: "b"}},
 		{{Kind: "child", Digest: "b"}, {Kind: "child", Digest: "a"}},
 	} {
-		c := New(Claim{Steps: []Step{failed("parts[0]", "a"), failed("parts[1]", "b")}, HasFormat5: true}, 0)
+		c := New(Claim{Steps: []Step{failed("parts[0]", "a"), failed("parts[1]", "b")}})
 		w, _ := c.Call(&Branch{}, "parts", children, true)
 		reply, _ := c.Take(w)
 		expect.Equal(t, reply.Cause.Name, "parts[0]")

@@ -5,16 +5,13 @@ import (
 	"strings"
 )
 
-// A strict run holds its job for each refusal with the reason Changed. These are the ones that other runs don't get.
+// These checks find code that doesn't fit its job's steps. A refusal with the reason Changed holds the job.
 
 const listKind = "call_all"
 
 // checkKind takes a request that has no recorded step. The steps of lists and races have names of their own, so taking the
 // name would not show that the job has it for something else.
 func (c *Core) checkKind(name, kind string) error {
-	if !c.claim.IsStrict {
-		return nil
-	}
 	j := c.journal
 	step, isRecorded := j.binding(name)
 	recorded := step.Kind
@@ -33,14 +30,14 @@ func (c *Core) checkKind(name, kind string) error {
 
 // checkWait takes a request before its series does.
 func (c *Core) checkWait(s *series, r *Request) error {
-	if !c.claim.IsStrict {
-		return nil
-	}
+	index, found, _ := s.best(r)
 	// Goroutines that share a context share its branch, so nothing tells their waits apart.
-	if slices.ContainsFunc(c.blocked, func(w *Wait) bool { return w.branch == r.branch && w.request.isLike(r) }) {
+	isTwin := func(w *Wait) bool {
+		return w.branch == r.branch && w.request.isLike(r) && !c.tellsApart(s, r, w.request, found)
+	}
+	if slices.ContainsFunc(c.blocked, isTwin) {
 		return ambiguous(r.name)
 	}
-	index, found, _ := s.best(r)
 	for i, step := range s.unused {
 		// Another library's digest says nothing, so the first one counts in a branch too.
 		isInItsPlace := i == 0 || step.Digest == r.digest
@@ -78,7 +75,7 @@ func (c *Core) checkCall(name string, digests []string, recorded []Step, isList 
 		return c.checkKind(name, "child")
 	}
 	count := len(digests)
-	if !c.claim.IsStrict || len(recorded) == count {
+	if len(recorded) == count {
 		return nil
 	}
 	wanted := map[string]bool{"": true}
@@ -96,9 +93,6 @@ func (c *Core) checkCall(name string, digests []string, recorded []Step, isList 
 // IsSureOfList is false while the job seems to have passed a part of a list. The later steps may be other branches', so the
 // caller should give those time to ask for them.
 func (c *Core) IsSureOfList(name string, count int) bool {
-	if !c.claim.IsStrict {
-		return true
-	}
 	recorded := c.journal.members(name)
 	return len(recorded) == 0 || len(recorded) >= count || !c.hasPassedAll(recorded)
 }
@@ -134,10 +128,6 @@ func (c *Core) checkMembers(name string, members []NewStep, recorded []Step) err
 		recorded = slices.DeleteFunc(slices.Clone(recorded), func(step Step) bool { return step.State == "reopened" })
 	}
 	if slices.EqualFunc(members, recorded, NewStep.isKindOf) || slices.ContainsFunc(recorded, c.hasPassed) {
-		return nil
-	}
-	if !c.claim.IsStrict {
-		c.Pitfall = RaceChanged
 		return nil
 	}
 	var before, now []string
@@ -189,11 +179,8 @@ func (c *Core) CheckAbandoned(waits []*Wait) error {
 	return nil
 }
 
-// unaskedWait returns a wait for a signal that a strict job hasn't passed, and that no branch has asked for; or nil.
+// unaskedWait returns a wait for a signal that the job hasn't passed, and that no branch has asked for; or nil.
 func (c *Core) unaskedWait() *Step {
-	if !c.claim.IsStrict {
-		return nil
-	}
 	for i, step := range c.claim.Steps {
 		isUnasked := step.Kind == "signal" && !c.journal.used[step.Name]
 		if isUnasked && (step.State == "pending" || (step.isSettled() && !c.hasWaitedSince(step))) {

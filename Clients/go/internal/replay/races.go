@@ -8,17 +8,14 @@ import (
 // RaceKind is the kind of a wait whose steps race.
 const RaceKind = "first"
 
-// AskRace takes the members of a race, and what the caller has found wrong with them, if anything.
-func (c *Core) AskRace(b *Branch, name string, members []NewStep, problem error) (*Request, error) {
-	if err := cmp.Or(c.NeedFormat5("First"), problem); err != nil {
-		return nil, err
-	}
+// AskRace takes the members of a race.
+func (c *Core) AskRace(b *Branch, name string, members []NewStep) *Request {
 	r := &Request{name: name, kind: RaceKind, steps: members}
 	r.fits = func(race Step) bool { return slices.EqualFunc(members, c.journal.members(race.Name), NewStep.fits) }
 	for _, each := range members {
 		r.terms += each.Signal + each.Deadline.terms() + each.Digest + "\n"
 	}
-	return c.ask(b, r), nil
+	return c.ask(b, r)
 }
 
 func (c *Core) addRace(w *Wait, name string, r *Request) error {
@@ -29,7 +26,7 @@ func (c *Core) addRace(w *Wait, name string, r *Request) error {
 		return refuse(Changed, "the step %q was recorded as a call, but is now a race; rename it", name)
 	}
 	isRecorded := len(recorded) > 0 && recorded[0].State != "reopened"
-	if _, binds := c.journal.binding(memberName(name, 0)); isRecorded || (binds && c.claim.IsStrict) {
+	if _, binds := c.journal.binding(memberName(name, 0)); isRecorded || binds {
 		if err := c.checkMembers(name, r.steps, recorded); err != nil {
 			return err
 		}

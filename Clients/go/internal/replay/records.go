@@ -24,7 +24,7 @@ type NewStep struct {
 	// Race names the race that the step is in, and Body is the step's JSON. The core sets both.
 	Race string
 	Body []byte
-	// In a strict run, Handled has the errors that the handler had got when it asked for the step.
+	// Handled has the errors that the handler had got when it asked for the step.
 	Handled []string
 }
 
@@ -32,7 +32,7 @@ func stepBody(name, kind string) jsontext.Object {
 	return jsontext.Object(nil).String("name", name).String("kind", kind)
 }
 
-// Result is the record of a function's end. Its kind is "value", "error" for a kept one, or "unstored".
+// Result is the record of a function's end. Its kind is "value", "error", or "unstored".
 func Result(name, kind string, value []byte) NewStep {
 	return NewStep{Name: name, Kind: kind, Body: stepBody(name, kind).Raw("value", value).End()}
 }

@@ -19,6 +19,10 @@ type series struct {
 	// No number up to lastFull is free.
 	lastFull int
 	uses     []seriesUse
+	// wasConcurrent is set once a job with unrecorded errors is known to have had two of these waits at a time.
+	wasConcurrent bool
+	// anchors is made by anchorsOf.
+	anchors map[string]string
 }
 
 // numberedStep stands for a race too, with the kind "first" and the name that its members begin with.
@@ -124,12 +128,15 @@ func (n *numberedStep) mayPrecede(other *numberedStep, w *Request) bool {
 
 // best returns the index of the unused wait that is most like the request. isSure says that no other branch has a better right.
 func (s *series) best(w *Request) (index int, best likeness, isSure bool) {
+	if w.match != nil {
+		return slices.Index(s.unused, w.match), byAnchor, true
+	}
 	for i, step := range s.unused {
 		if step.Kind != w.kind || step.Signal != w.signal {
 			continue
 		}
 		isOwn := step.Digest == w.digest
-		if isOwn && !w.branch.isPositional {
+		if isOwn && !w.branch.isPositional && !w.isShared {
 			return i, byAnchor, true
 		}
 		// A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
@@ -157,24 +164,6 @@ func (s *series) best(w *Request) (index int, best likeness, isSure bool) {
 	return index, best, isSure || best == unlike
 }
 
-// passedWait returns the next recorded wait if it is settled, and the code has changed its signal since.
-func (s *series) passedWait(w *Request) *numberedStep {
-	if w.kind != "signal" || len(s.unused) == 0 {
-		return nil
-	}
-	next := s.unused[0]
-	// One with the new signal that began afterwards belongs to a later round of the same loop.
-	isOwn := func(step *numberedStep) bool {
-		return step.Signal == w.signal && (step == next || step.Digest == w.digest || step.StartedOn.Before(next.EndedOn))
-	}
-	// It may be from another branch, or from the handling of an error that no longer occurs.
-	isFromElsewhere := next.Digest != "" && next.Digest != w.digest
-	if next.Kind != "signal" || !next.isSettled() || isFromElsewhere || slices.ContainsFunc(s.unused, isOwn) {
-		return nil
-	}
-	return next
-}
-
 // take returns the step's name for a request, and whether it may have been another branch's in an earlier run.
 func (s *series) take(w *Request) (name string, isAmbiguous bool) {
 	index, found, _ := s.best(w)
@@ -182,6 +171,7 @@ func (s *series) take(w *Request) (name string, isAmbiguous bool) {
 		s.lastFull++
 	}
 	number := s.lastFull + 1
+	isOwn := found == unlike || s.unused[index].Digest == w.digest
 	if found != unlike {
 		number = s.unused[index].number
 	}
@@ -191,21 +181,23 @@ func (s *series) take(w *Request) (name string, isAmbiguous bool) {
 	}
 	s.taken[number] = true
 	s.drop(number)
-	if found == unlike && w.isStrict && w.branch.isPositional {
+	if w.trustsPosition && isOwn {
+		found = byAnchor
+	} else if found == unlike && w.branch.isPositional {
 		// That is the best that the next run could find, and the mistake should show before the job waits.
 		found = byTermsAndBranchPosition
 	}
 	use := seriesUse{w.branch, w.kind, w.signal, w.terms, found}
 	isAmbiguous = !w.isSequential && slices.ContainsFunc(s.uses, func(other seriesUse) bool {
-		// A strict run is refused for it, so the rounds of a loop inside a branch must not count.
-		return use.mayBeSwappedWith(other) && (!w.isStrict || w.branch.isCousinOf(other.branch))
+		// The rounds of a loop inside a branch must not count.
+		return use.mayBeSwappedWith(other) && w.branch.isCousinOf(other.branch)
 	})
 	s.uses = append(s.uses, use)
 	return numbered(w.name, number), isAmbiguous
 }
 
 func (u seriesUse) mayBeSwappedWith(other seriesUse) bool {
-	isGuess := func(l likeness) bool { return l != unlike && l != byAnchor && (l < byTerms || u.terms == other.terms) }
-	isAlike := u.branch.mayRunBeside(other.branch) && u.kind == other.kind && u.signal == other.signal
-	return isAlike && (isGuess(u.likeness) || isGuess(other.likeness))
+	isUnsure := func(l likeness) bool { return l != unlike && l != byAnchor && (l < byTerms || u.terms == other.terms) }
+	isAlike := u.kind == other.kind && u.signal == other.signal
+	return isAlike && (isUnsure(u.likeness) || isUnsure(other.likeness))
 }

@@ -34,11 +34,12 @@ type Signal struct {
 const (
 	VersionPrefix = "$version:"
 	// OutcomeStep takes a refused outcome that the checkpoint can't hold.
-	OutcomeStep   = "$refused outcome"
+	OutcomeStep = "$refused outcome"
+	// UnrecordedStep marks a job with unrecorded errors, since the cluster forgets that at its first hold, attempt or error.
+	UnrecordedStep = retryStep + "#unrecorded-errors"
+	// Stored jobs have sleeps of this name. All libraries skip it, and every name that continues with a "#".
 	retryStep     = "$retry"
 	attemptPrefix = "$attempt:"
-	// Swift and scripts record such a step before they call a list of children in parts.
-	partsPrefix = "$retry#parts:"
 )
 
 // IsInternal reports whether a step is a library's own, and not the job's work.
@@ -46,10 +47,9 @@ func IsInternal(name string) bool {
 	if !strings.HasPrefix(name, "$") {
 		return false
 	}
-	base, _ := splitNumber(name)
 	has := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
-	hasPrefix := has(VersionPrefix) || has("$schema:") || has(attemptPrefix) || has(partsPrefix)
-	return hasPrefix || base == retryStep || name == OutcomeStep
+	hasPrefix := has(VersionPrefix) || has("$schema:") || has(attemptPrefix) || has(retryStep+"#")
+	return hasPrefix || name == retryStep || name == OutcomeStep
 }
 
 // isSettled is false for the zero value, and for the losers of a race.
@@ -98,10 +98,10 @@ func (c *Core) AskStep(name string) (isRecorded bool, err error) {
 }
 
 // ReplayStep returns a recorded step. The goroutines that a step's function starts share that step's branch, and one must
-// not advance the others, so isShared says that the caller is such a goroutine.
-func (c *Core) ReplayStep(b *Branch, name string, isShared bool) Step {
+// not advance the others, so isInStep says that the caller is such a function.
+func (c *Core) ReplayStep(b *Branch, name string, isInStep bool) Step {
 	b.passStep(name)
-	if !isShared {
+	if !isInStep {
 		c.advance(b, name)
 	}
 	c.raise(c.journal.steps[name])
@@ -110,18 +110,15 @@ func (c *Core) ReplayStep(b *Branch, name string, isShared bool) Step {
 
 // advance notes that a branch has asked for a step, unless that may have been another goroutine with the same branch.
 func (c *Core) advance(b *Branch, name string) {
-	if !c.isStrict || !c.hasGoroutines || !b.isHandler() {
+	if !c.hasGoroutines || !b.isHandler() {
 		c.journal.advance(b, name)
 	}
 }
 
 // RunStep counts a step as open until EndStep, and returns the branch for its function.
-func (c *Core) RunStep(b *Branch, name, goroutine string, now time.Time) Branch {
-	if b.failedStep != "" && b.failedStep != name && !IsInternal(name) {
-		c.Pitfall = ErrorCaught
-	}
+func (c *Core) RunStep(b *Branch, name string, now time.Time) Branch {
 	b.passStep(name)
-	c.open[name] = openStep{b, now, goroutine}
+	c.open[name] = openStep{b, now}
 	if !IsInternal(name) {
 		c.warnOfNewerCode()
 	}
@@ -146,9 +143,5 @@ func (c *Core) Recorded(result NewStep, value []byte) Step {
 func (c *Core) EndStep(name string, now time.Time) {
 	c.noteWork(c.open[name].branch, c.open[name].began, now)
 	c.journal.release(name)
-	if b := c.open[name].branch; !b.isInStep && !c.journal.used[name] && !c.isStrict {
-		b.failedStep = name
-		c.hasFailedSince = c.hasUnwound
-	}
 	delete(c.open, name)
 }

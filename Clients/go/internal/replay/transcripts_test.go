@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 )
 
@@ -31,13 +30,13 @@ func TestReplayTranscripts(t *testing.T) {
 // virtualRun stands in for the goroutines around a core, and notes what that answers. Time passes only at `pass` and `idle`.
 type virtualRun struct {
 	core     *replay.Core
-	isStrict bool
 	now      time.Time
 	handler  replay.Branch
 	names    []string
 	branches []replay.Branch
 	current  *replay.Branch
-	keeps    map[string]bool
+	// doubted has the requests that let other branches ask for their steps first.
+	doubted []doubtedRequest
 	// blocked has the waits that keep their branches, each with its event, and awaited the waits that were suspended.
 	blocked []blockedWait
 	awaited []*replay.Wait
@@ -52,10 +51,10 @@ type blockedWait struct {
 	event event
 }
 
+type doubtedRequest struct{ check, resume func() error }
+
 func newVirtualRun(claim replay.Claim, events []event) *virtualRun {
-	r := &virtualRun{core: replay.New(claim, time.Minute), now: time.Unix(1000, 0), order: len(claim.Steps)}
-	r.isStrict = claim.IsStrict
-	r.keeps = map[string]bool{}
+	r := &virtualRun{core: replay.New(claim), now: time.Unix(1000, 0), order: len(claim.Steps)}
 	r.recorded = map[string]replay.Step{}
 	for _, step := range claim.Steps {
 		r.recorded[step.Name] = step
@@ -66,9 +65,6 @@ func newVirtualRun(claim replay.Claim, events []event) *virtualRun {
 		if e.verb == "branch" && !slices.Contains(r.names, e.words[0]) {
 			r.names = append(r.names, e.words[0])
 		}
-	}
-	if len(r.names) > 0 {
-		r.branches = r.core.Fork(&r.handler, &r.handler, len(r.names))
 	}
 	return r
 }
@@ -81,13 +77,13 @@ func (r *virtualRun) play(e event) []string {
 	r.noted = nil
 	w, err := r.tell(e)
 	if err == nil && w != nil {
-		err = r.await(w, e)
+		err = r.admit(w.Names, func() error { return r.core.CheckNewWait(w) }, func() error { return r.await(w, e) })
 	}
 	err = cmp.Or(err, r.review())
 	if w != nil && (slices.Contains(r.awaited, w) || r.indexOf(w) >= 0) {
 		r.note("wait", strings.Join(w.Names, " "))
 	}
-	if err != nil && r.isStrict && err.(*replay.Refusal).Reason == replay.Changed {
+	if err != nil && r.core.Holds(err.(*replay.Refusal)) {
 		r.note("hold")
 	} else if err != nil {
 		r.note("refuse", string(err.(*replay.Refusal).Reason))
@@ -103,20 +99,16 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 	name := append(e.words, "")[0]
 	switch e.verb {
 	case "branch":
+		if r.branches == nil {
+			r.branches = r.core.Fork(&r.handler, len(r.names))
+		}
 		r.current = &r.branches[slices.Index(r.names, name)]
-	case "goroutine":
-		r.current = r.core.NewGoroutine(&r.handler)
 	case "step":
-		r.keeps[name] = slices.Contains(e.words[1:], "keep")
 		return nil, r.step(name, func() { r.note("run", name) })
 	case "returned":
 		r.finish(name, "value", e.value())
 	case "raised":
-		if r.keeps[name] {
-			r.finish(name, "error", nil)
-		} else {
-			r.core.EndStep(name, r.now)
-		}
+		r.finish(name, "error", nil)
 	case "attempt":
 		return r.core.Backoff(r.current, name), nil
 	case "failed":
@@ -143,14 +135,11 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 	case "call", "call_all":
 		return r.core.Call(r.current, name, membersOf("child:", e.words[1:]), e.verb == "call_all")
 	case "first":
-		request, err := r.core.AskRace(r.current, name, membersOf("", e.words[1:]), nil)
-		if err != nil {
-			return nil, err
-		}
-		return r.core.Begin(request)
+		return r.core.Begin(r.core.AskRace(r.current, name, membersOf("", e.words[1:])))
 	case "continue":
 		r.note("continue", namesOf(r.core.Unread()))
 	case "busy":
+		r.resume()
 		for _, batch := range r.core.EarlyRecords() {
 			r.record(batch...)
 			r.core.RecordedEarly(batch, r.now)
@@ -160,7 +149,7 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 		r.core.Learn([]replay.Step{{
 			Name: name, Kind: r.recorded[name].Kind, Digest: r.recorded[name].Digest,
 			State: e.words[1], Value: e.value(), Order: r.order,
-		}}, 0, r.now)
+		}}, r.now)
 	case "limit":
 		r.core.EndsAt = r.now.Add(duration(name, "s"))
 	case "pass":
@@ -169,38 +158,15 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 		r.core.LastSeen = r.now
 	case "idle":
 		r.now = r.now.Add(time.Second)
-		defer r.suspend(e)
+		if err := r.resume(); err != nil {
+			return nil, err
+		}
+		defer r.suspend()
 		return nil, r.review()
 	default:
 		panic("no such event: " + e.verb)
 	}
 	return nil, nil
-}
-
-func deadlineOf(e event) (deadline replay.Deadline) {
-	if e.options["ms"] != "" {
-		deadline = replay.After(duration(e.options["ms"], "ms"))
-	}
-	return deadline
-}
-
-func membersOf(prefix string, words []string) (members []replay.NewStep) {
-	for _, word := range words {
-		kind, argument, _ := strings.Cut(prefix+word, ":")
-		step := replay.NewStep{Kind: kind}
-		switch kind {
-		case "sleep":
-			step.Deadline = replay.After(duration(argument, "ms"))
-		case "signal":
-			step.Signal = argument
-		case "child":
-			step.Board = "board"
-			step.Digest = childDigest(argument)
-			step.AddJob = func(body jsontext.Object) (jsontext.Object, error) { return body, nil }
-		}
-		members = append(members, step)
-	}
-	return members
 }
 
 func namesOf(steps []replay.Step) (names string) {
@@ -252,10 +218,36 @@ func (r *virtualRun) step(name string, function func()) error {
 		step := r.core.ReplayStep(r.current, name, false)
 		r.replay(step, "", step)
 	} else if err == nil {
-		r.core.RunStep(r.current, name, "", r.now)
-		function()
+		b := r.current
+		return r.admit([]string{name}, func() error { return r.core.CheckNewStep(b, name) }, func() error {
+			r.core.RunStep(b, name, r.now)
+			function()
+			return nil
+		})
 	}
 	return err
+}
+
+func (r *virtualRun) admit(names []string, check, resume func() error) error {
+	if check() == nil {
+		return resume()
+	}
+	r.note("wait", strings.Join(names, " "))
+	r.doubted = append(r.doubted, doubtedRequest{check, resume})
+	return nil
+}
+
+// resume lets the doubted requests go on that now may, and returns the refusal of one that may not.
+func (r *virtualRun) resume() (refusal error) {
+	r.doubted = slices.DeleteFunc(r.doubted, func(each doubtedRequest) bool {
+		err := each.check()
+		if err == nil {
+			err = each.resume()
+		}
+		refusal = cmp.Or(refusal, err)
+		return err == nil
+	})
+	return refusal
 }
 
 func (r *virtualRun) finish(name, kind string, value []byte) replay.Step {
@@ -312,7 +304,7 @@ func (r *virtualRun) review() error {
 	return cmp.Or(r.take(next, e), r.review())
 }
 
-func (r *virtualRun) suspend(e event) {
+func (r *virtualRun) suspend() {
 	if len(r.awaited) == 0 {
 		return
 	}
@@ -320,9 +312,7 @@ func (r *virtualRun) suspend(e event) {
 		r.note("hold")
 		return
 	}
-	rule := r.core.RetryRule(r.awaited)
-	needsRetry := rule.NeedsRetry(func() bool { return e.options["error"] == "step" }, func() bool { return false })
-	s := r.core.Suspend(r.awaited, rule, needsRetry)
+	s := r.core.Suspend(r.awaited)
 	r.record(s.Steps...)
 	var condition string
 	if len(s.Awaited) > 1 {

@@ -21,7 +21,8 @@ func (c *Core) Version(b *Branch, name string) (step Step, isKnown, isNew bool) 
 }
 
 // hasStepsAhead reports whether the job has work that this run has not asked for, and that may lie ahead of the branch.
-// Two kinds of step are never asked for again: a result from inside another step, and the pause of a retry that has succeeded.
+// Two kinds of step are never asked for again: a result from inside another step, and the pause after an unrecorded error of a
+// step that has since succeeded. Such a pause has the digest of that step's name.
 func (j *journal) hasStepsAhead(b *Branch) bool {
 	// A failed attempt stands for its step, until that is recorded.
 	var attempts []string

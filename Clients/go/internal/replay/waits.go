@@ -47,7 +47,10 @@ type Request struct {
 	digest       string
 	branch       *Branch
 	isSequential bool
-	isStrict     bool
+	// The rest is for a job with unrecorded errors; see matchConcurrent. isShared says that the branch's goroutines may have
+	// had such waits at the same time, and trustsPosition that a branch of Parallel is known by its place in that call.
+	match                    *numberedStep
+	isShared, trustsPosition bool
 }
 
 // AskWait takes a sleep or a wait for a signal.
@@ -60,14 +63,10 @@ func (c *Core) AskWait(b *Branch, step NewStep) *Request {
 
 func (c *Core) ask(b *Branch, r *Request) *Request {
 	r.digest = Digest([]byte(b.next(r.name)))
-	if b.failedStep != "" && (r.kind == "sleep" || (r.kind == "signal" && b.isHandler())) {
-		// A run in which that step succeeds may skip this wait, which hasStepsAhead and passedWait must recognise.
-		r.digest = Digest([]byte(b.failedStep))
-	}
-	b.failedStep = ""
 	r.branch = b
-	r.isSequential = b.isHandler() && (!c.hasGoroutines || c.isStrict)
-	r.isStrict = c.isStrict
+	r.isShared = b.isHandler() && c.journal.seriesOf(r.name).wasConcurrent
+	r.isSequential = b.isHandler() && !r.isShared
+	r.trustsPosition = c.claim.HasUnrecordedErrors
 	r.ShouldYield = !r.isSequential && !b.hasYielded && !c.IsSure(r)
 	return r
 }
@@ -76,7 +75,7 @@ func (c *Core) ask(b *Branch, r *Request) *Request {
 func (c *Core) IsSure(r *Request) bool {
 	s := c.journal.seriesOf(r.name)
 	_, found, isSure := s.best(r)
-	if c.isStrict && found == unlike && len(s.unused) > 0 {
+	if found == unlike && len(s.unused) > 0 {
 		// That wait would hold the job, unless another branch asks for it.
 		return false
 	}
@@ -89,19 +88,17 @@ func (c *Core) Begin(r *Request) (*Wait, error) {
 		r.branch.hasYielded = !c.IsSure(r)
 	}
 	s := c.journal.seriesOf(r.name)
+	if err := c.matchConcurrent(s, r); err != nil {
+		return nil, err
+	}
 	if err := c.checkWait(s, r); err != nil {
 		return nil, err
 	}
-	if passed := s.passedWait(r); r.isSequential && passed != nil && !c.isStrict {
-		c.warn("renamed", "step", passed.Name)
-		r.signal = passed.Signal
-	}
+	c.noticeGoroutines(s, r)
 	name, isAmbiguous := s.take(r)
 	c.journal.dropFromSeries(r.name)
-	if isAmbiguous && c.isStrict {
+	if isAmbiguous {
 		return nil, ambiguous(r.name)
-	} else if isAmbiguous {
-		c.warn("ambiguous", "step", name)
 	}
 	w := &Wait{branch: r.branch, kind: r.kind, request: r}
 	if r.kind == RaceKind {
@@ -141,10 +138,7 @@ func (c *Core) add(w *Wait, step NewStep) error {
 	case "child":
 		body, err = step.AddJob(body)
 	}
-	if c.claim.HasFormat5 {
-		body = body.String("digest", step.Digest)
-	}
-	step.Body = body.End()
+	step.Body = body.String("digest", step.Digest).End()
 	w.Unrecorded = append(w.Unrecorded, step)
 	return err
 }
@@ -222,10 +216,6 @@ func (c *Core) Take(w *Wait) (reply Reply, err error) {
 		}
 		reply.Failed = append(reply.Failed, step.Name)
 		c.raise(step)
-	}
-	if reply.Cause.Failure() == ChildFailed {
-		c.FailedChildren = reply.Failed
-		c.HasStepFailed = false
 	}
 	return reply, nil
 }

@@ -174,10 +174,7 @@ func (a *attempt) outgoing(ctx context.Context, token string, wait time.Duration
 		header["Content-Type"] = []string{"application/json"}
 		header["Jobboard-Steps"] = []string{"1"}
 		// Both concern claims, and only a worker makes those.
-		header["Jobboard-Steps-Version"] = []string{"2"}
-		if r.KnowsStrict {
-			header["Jobboard-Steps-Version"] = []string{"3"}
-		}
+		header["Jobboard-Steps-Version"] = []string{strconv.Itoa(wire.StepsVersion)}
 	}
 	if a.expects {
 		header["Expect"] = []string{"100-continue"}

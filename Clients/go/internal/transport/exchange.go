@@ -22,10 +22,6 @@ type Operation struct {
 	PrefersKey bool
 	// HandlesOverload is set if its sender has a better answer to `overloaded` than to send it again at once.
 	HandlesOverload bool
-	// MayBeUnsupported is set if it needs a later format than exchanges do.
-	MayBeUnsupported bool
-	// KnowsStrict is set for the claim of a worker that has a strict task.
-	KnowsStrict bool
 	// WasRepeated is set if it may have taken effect in a way that the cluster wouldn't recognise.
 	wasRepeated bool
 	// settled, if set, gets a value as soon as the outcome is final. From then on, the operation may be reused.
@@ -58,7 +54,7 @@ type PostedJob struct {
 func (op *Operation) settle(result Outcome) {
 	op.Outcome = result
 	if result.Err != nil {
-		op.Err = result.Err.After(op.wasRepeated)
+		op.Err = result.Err.Explained().After(op.wasRepeated)
 	}
 	if op.settled != nil {
 		op.settled <- struct{}{}
@@ -85,8 +81,7 @@ func (c *Cluster) Perform(ctx context.Context, who string, end time.Time, ops []
 func (x exchange) perform(ctx context.Context, ops []*Operation) (isAnswered bool) {
 	for round := 0; len(ops) > 0; round++ {
 		outcomes, wasRepeated, err := x.send(ctx, ops)
-		isTooNew := err.Has(wire.Unsupported) && slices.ContainsFunc(ops, func(op *Operation) bool { return op.MayBeUnsupported })
-		if len(ops) > 1 && (isTooNew || err.Has(wire.InvalidArgument, wire.TooLarge)) {
+		if len(ops) > 1 && err.Has(wire.InvalidArgument, wire.TooLarge) {
 			// Every copy was refused, perhaps for a single operation.
 			isAnswered = x.perform(ctx, ops[:len(ops)/2]) || isAnswered
 			return x.perform(ctx, ops[len(ops)/2:]) || isAnswered
@@ -141,9 +136,8 @@ func (x exchange) send(ctx context.Context, ops []*Operation) (outcomes []Outcom
 		outcomes, problem = c.DecodeOutcomes(data)
 		return problem
 	}
-	r := &Request{Method: http.MethodPost, Path: ExchangePath, Key: x.key, Answer: decode, NeedsFormat4: true}
+	r := &Request{Method: http.MethodPost, Path: ExchangePath, Key: x.key, Answer: decode, MayLackRoute: true}
 	r.Limit = min(c.Timeout/3, 3*time.Second)
-	r.KnowsStrict = slices.ContainsFunc(ops, func(op *Operation) bool { return op.KnowsStrict })
 	r.stopsIfOverloaded = !x.avoidsKey
 	var s *sequence
 	if x.key == "" && (x.avoidsKey || !slices.ContainsFunc(ops, func(op *Operation) bool { return op.PrefersKey })) {

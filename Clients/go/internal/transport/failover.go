@@ -29,10 +29,8 @@ type Request struct {
 	Timeout, Limit time.Duration
 	// isOptional requests get one attempt.
 	isOptional, isSurvey bool
-	// NeedsFormat4 is set if older nodes lack the route.
-	NeedsFormat4 bool
-	// KnowsStrict is set for the claims of a worker that has a strict task.
-	KnowsStrict bool
+	// MayLackRoute is set if the nodes of an older cluster don't have the route.
+	MayLackRoute bool
 	// stopsIfOverloaded is set if the caller knows better than to repeat it.
 	stopsIfOverloaded bool
 	// WasRepeated is set once an attempt may have had an effect without an answer.
@@ -191,21 +189,14 @@ func (c *Cluster) accept(ctx context.Context, a *attempt) *wire.Error {
 	}
 	r.isReplayed = answer.isReplayed
 	err = answer.read(to.url, r.Answer)
-	const upgrade = "the Go library needs format 4: upgrade all nodes, then run 'jobboard upgrade finalize'"
-	switch {
-	case r.NeedsFormat4 && err.Has(wire.Unsupported):
-		// No copy can have had an effect.
-		r.WasRepeated = false
-		return wire.NewError(wire.Unsupported, upgrade)
-	case r.NeedsFormat4 && err.Has(wire.NotFound) && (answer.history == "" || r.Path == ExchangePath):
-		hint := ""
-		if strings.Count(to.url, "/") > 2 {
-			hint = "is the path in " + to.url + " wrong? Otherwise, "
-		}
+	if r.MayLackRoute && err.Has(wire.NotFound) && (answer.history == "" || r.Path == ExchangePath) {
 		// An older gateway may stand beside the node that has got an earlier copy.
-		return wire.NewError(wire.Unsupported, "%s%s", hint, upgrade).After(r.WasRepeated)
+		err = wire.TooOld().After(r.WasRepeated)
+		if strings.Count(to.url, "/") > 2 {
+			err.Message = "is the path in " + to.url + " wrong? Otherwise, " + err.Message
+		}
 	}
-	return err
+	return err.Explained()
 }
 
 func areAllUntrusted(errs map[*node]*wire.Error) bool {

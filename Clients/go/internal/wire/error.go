@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -67,6 +68,23 @@ var (
 func NewError(code Code, format string, arguments ...any) *Error {
 	err := fmt.Errorf(format, arguments...)
 	return &Error{Code: code, Outcome: NotApplied, Message: err.Error(), Cause: errors.Unwrap(err)}
+}
+
+// TooOld returns the error for a request that only an older cluster can't take.
+func TooOld() *Error {
+	const text = "this cluster is older than format 6; upgrade its nodes to 0.6.0 and run 'jobboard upgrade finalize'"
+	return NewError(Unsupported, text)
+}
+
+// DefaultLimitKey says that a job's limit of failures is the default, which counts from the job's last new step.
+const DefaultLimitKey = "max_failures_is_default"
+
+// Explained returns TooOld for the refusal of a key that the library itself adds to requests, and otherwise the same error.
+func (e *Error) Explained() *Error {
+	if e.Has(InvalidArgument) && (strings.HasSuffix(e.Key, DefaultLimitKey) || strings.HasSuffix(e.Key, "in_order")) {
+		return TooOld().After(e.MayHaveActed())
+	}
+	return e
 }
 
 // Interruption returns the error of a call whose context has ended.

@@ -66,3 +66,6 @@ const (
 	OutcomeKey  = "$outcome"
 	MisfitKey   = "$misfit"
 )
+
+// StepsVersion is what a worker claims with. A job that comes with a lower one is from a cluster that lacks attempts and holds.
+const StepsVersion = 3

@@ -23,7 +23,9 @@ type Job struct {
 	MaxRun            time.Duration
 	// CountedFailures count towards MaxFailures, and Signals is the size of the job's inbox.
 	MaxFailures, CountedFailures, Signals int
-	HasFormat5, IsInGroup, IsStrict       bool
+	IsInGroup                             bool
+	// NeedsMark is set if the job has unrecorded errors, and lacks the step that says so.
+	NeedsMark bool
 	// IsAtMostOnce is set if the job has no next attempt that could submit a stored outcome.
 	IsAtMostOnce bool
 }
@@ -36,6 +38,8 @@ type Work struct {
 	// Run is the loop's. The core never looks into it.
 	Run     any
 	HasTask bool
+	// IsFromOldCluster is set if the cluster has none of the rules that a run relies on.
+	IsFromOldCluster bool
 	// Kept is the ending that an earlier attempt has stored because the cluster refused it for now, if any.
 	Kept *Ending
 

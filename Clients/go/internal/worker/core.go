@@ -29,7 +29,7 @@ var (
 	ErrWorkerStopped = errors.New("jobboard: the worker has stopped")
 )
 
-// ErrOverdue ends a strict run whose step has ignored its time limit.
+// ErrOverdue ends a run whose step has ignored its time limit.
 var ErrOverdue = errors.New("jobboard: a step has not returned after its time limit")
 
 // Core makes a worker's decisions: what to claim, start, abandon and report, and when it is done.
@@ -132,7 +132,7 @@ func (c *Core) TimedOut(w *Work, verdict *Ending, now time.Time) []Action {
 	return c.advance(now)
 }
 
-// Overdue says that a step of a strict run has ignored its time limit.
+// Overdue says that a step has ignored its time limit.
 func (c *Core) Overdue(w *Work, verdict *Ending, now time.Time) []Action {
 	c.tell(w, ErrOverdue, verdict, now)
 	return c.advance(now)
@@ -189,6 +189,9 @@ func (c *Core) room() int {
 func (c *Core) take(works []*Work, wasFiltered bool, now time.Time) {
 	for _, w := range works {
 		w.claimedAt = now
+		if w.IsFromOldCluster {
+			c.fail(wire.TooOld(), now)
+		}
 		switch kept := w.Kept; {
 		case c.isStopping || len(c.Running) >= c.settings.Concurrency:
 			// An overdue claim has given its slots to the next one.

@@ -61,27 +61,26 @@ type Ending struct {
 
 // About begins an operation on a claim.
 func About(job *Job, action string) jsontext.Object {
-	body := jsontext.Object(nil).String("action", action).Flag("strict", job.IsStrict && isAboutSteps(action))
+	body := jsontext.Object(nil).String("action", action).Flag("strict", isAboutSteps(action))
 	return body.String("board", job.Board).String("uuid", job.UUID).Int("fence", job.Fence)
 }
 
-// FollowUp is a job that is posted with a consume. Encode takes whether to mark a default limit of failures.
+// FollowUp is a job that is posted with a consume.
 type FollowUp struct {
-	Encode             func(isMarked bool) []byte
+	Body               []byte
 	HasKey, HasParents bool
 }
 
 // Consume completes a job.
 func Consume(job *Job, result json.RawMessage, followUps []FollowUp) *Ending {
-	body := withOutcome(About(job, "consume"), result, followUps, job.HasFormat5)
+	body := withOutcome(About(job, "consume"), result, followUps)
 	return &Ending{Job: job, Action: "consume", Body: body, result: result, followUps: followUps, Unread: job.Signals}
 }
 
-// withOutcome takes no marks for an outcome that is stored, since an older worker may have to read that.
-func withOutcome(body jsontext.Object, result json.RawMessage, followUps []FollowUp, isMarked bool) []byte {
+func withOutcome(body jsontext.Object, result json.RawMessage, followUps []FollowUp) []byte {
 	items := make([][]byte, len(followUps))
 	for i, job := range followUps {
-		items[i] = job.Encode(isMarked)
+		items[i] = job.Body
 	}
 	return body.Raw("result", result).Array("post", items).End()
 }
@@ -107,10 +106,26 @@ func Trash(job *Job, reason string) *Ending {
 	return &Ending{Job: job, Action: "trash", Body: About(job, "trash").String("reason", FailureText(reason)).End()}
 }
 
-// Hold ends a strict claim without a failure. The cluster offers the job again after a backoff.
+// Hold ends a claim without a failure. The cluster offers the job again after a backoff.
 func Hold(job *Job, reason string) *Ending {
-	body := About(job, "record").String("hold", FailureText(reason)).End()
-	return &Ending{Job: job, Action: "record", Body: body, HoldReason: reason}
+	holding := func(steps [][]byte) *Ending {
+		body := About(job, "record").String("hold", FailureText(reason)).Array("steps", steps).End()
+		return &Ending{Job: job, Action: "record", Body: body, HoldReason: reason}
+	}
+	e := holding(job.WithMark())
+	if job.NeedsMark {
+		// A job that has no room for the mark must not be trashed for that.
+		e.Otherwise = holding(nil)
+	}
+	return e
+}
+
+// WithMark returns the steps for a record that has a hold, an attempt or an error.
+func (j *Job) WithMark(steps ...[]byte) [][]byte {
+	if j.NeedsMark {
+		return append([][]byte{replay.Mark.Body}, steps...)
+	}
+	return steps
 }
 
 // Saving stores a checkpoint, if there is one, before the claim ends.

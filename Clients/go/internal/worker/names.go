@@ -53,9 +53,8 @@ func (c *Core) leaveUnknown(job *Job, wasFiltered bool, now time.Time) *Ending {
 
 // dropFilterIfRefused takes a claim's names and its error, and reports whether the cluster has refused the names.
 func (c *Core) dropFilterIfRefused(names []string, err *wire.Error, now time.Time) bool {
-	// The key may also name one of them, which no job can have.
-	isAboutNames := err.Has(wire.InvalidArgument) && strings.Contains(err.Key, "names")
-	isRefused := names != nil && (isAboutNames || err.Has(wire.Unsupported))
+	// A task may have a name that no job can have.
+	isRefused := names != nil && err.Has(wire.InvalidArgument) && strings.Contains(err.Key, "names")
 	if isRefused {
 		c.filter.uselessUntil = now.Add(filterTime)
 	}

@@ -46,7 +46,7 @@ func (e *Ending) Next(err *wire.Error, log *slog.Logger) *Ending {
 	}
 	isRefused := e.isRefusedBy(err)
 	job := e.Job
-	if job.IsStrict && e.IsAboutSteps() && err.Has(wire.Unclaimable) && err.Reason == wire.Compensating {
+	if e.IsAboutSteps() && err.Has(wire.Unclaimable) && err.Reason == wire.Compensating {
 		log.Info("a job is held until its child is compensated", "task", job.Name, "job", job.UUID, "reason", err.Message)
 		return Hold(job, err.Message)
 	}
@@ -149,7 +149,7 @@ func (e *Ending) unconsumed(err *wire.Error) *Ending {
 	if e.IsStored {
 		return e.postponed(err, e.IsInStep)
 	}
-	outcome := withOutcome(nil, e.result, e.followUps, false)
+	outcome := withOutcome(nil, e.result, e.followUps)
 	kept := jsontext.Object{}.Raw(wire.StepsKey, []byte("{}")).Raw(wire.OutcomeKey, outcome)
 	save := Saving(e.Job, kept.End())
 	save.Then = e.postponed(err, false)
@@ -159,7 +159,7 @@ func (e *Ending) unconsumed(err *wire.Error) *Ending {
 
 // intoStep stores an outcome that can't be held any longer. If no step takes it either, the task runs again.
 func (e *Ending) intoStep() *Ending {
-	step := replay.Result(replay.OutcomeStep, "value", withOutcome(nil, e.result, e.followUps, false))
+	step := replay.Result(replay.OutcomeStep, "value", withOutcome(nil, e.result, e.followUps))
 	record := recording(e.Job, []replay.NewStep{step}, nil, true)
 	record.Then = e.postponed(e.refusal, true)
 	record.Otherwise = Fail(e.Job, "the cluster refused the outcome: "+e.refusal.Message, BoardsDelay)

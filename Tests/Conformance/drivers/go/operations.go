@@ -128,7 +128,6 @@ func (d *driver) watch(ctx context.Context, r *request) (any, error) {
 
 func (d *driver) work(r *request) {
 	config := jobboard.WorkerConfig{Who: r.Who, Concurrency: r.Concurrency, TTL: r.TTL.Duration()}
-	config.Strict = isStrict
 	if r.Grace != nil {
 		config.Grace = max(r.Grace.Duration(), time.Millisecond)
 	}

@@ -21,8 +21,7 @@ import (
 
 var (
 	// knownCalls says which of the optional parts the interpreter knows.
-	knownCalls = []string{"first", "continue", "version", "added", "strict"}
-	isStrict   = os.Getenv("DRIVER_STRICT") == "1"
+	knownCalls = []string{"first", "continue", "version", "added"}
 	gates      sync.Map
 	// tries has an *atomic.Int64 for each flaky step.
 	tries          sync.Map
@@ -39,15 +38,15 @@ type statement struct {
 	Added, Broken, Rethrow                   bool
 	SlowHook                                 bool `json:"slow_hook"`
 	// Hook is a label in a call, and a flag for the harness in a program.
-	Hook                   any
-	Fails, Flaky, Attempts int
-	Was                    *statement
-	MS                     ms
-	Timeout                *ms `json:"timeout_ms"`
-	Job                    json.RawMessage
-	Jobs                   []json.RawMessage
-	Body, Catch, Waits     []statement
-	Branches, Sides        [][]statement
+	Hook               any
+	Flaky, Attempts    int
+	Was                *statement
+	MS                 ms
+	Timeout            *ms `json:"timeout_ms"`
+	Job                json.RawMessage
+	Jobs               []json.RawMessage
+	Body, Catch, Waits []statement
+	Branches, Sides    [][]statement
 }
 
 func handlePrograms(worker *jobboard.Worker, client *jobboard.Client) {
@@ -169,10 +168,7 @@ func inGoroutines(ctx context.Context, branches []func(context.Context) error) (
 func (s statement) observe(ctx context.Context) error {
 	outcome, err := s.perform(ctx)
 	var kept *jobboard.StepError
-	var planned plannedError
 	switch {
-	case errors.As(err, &planned):
-		outcome = "kept:" + string(planned)
 	case errors.As(err, &kept):
 		outcome = "kept:" + kept.Message
 	case errors.Is(err, jobboard.ErrWaitTimeout):
@@ -195,7 +191,7 @@ func (s statement) observe(ctx context.Context) error {
 }
 
 func (s statement) perform(ctx context.Context) (string, error) {
-	if s.Do == "step" && s.Attempts > 0 && isStrict {
+	if s.Do == "step" && s.Attempts > 0 {
 		return jobboard.StepWith(ctx, s.Name, s.work, jobboard.Attempts(s.Attempts))
 	}
 	if s.Do == "step" {
@@ -282,9 +278,6 @@ func (s statement) callAll(ctx context.Context) (string, error) {
 }
 
 func (s statement) work(ctx context.Context) (string, error) {
-	if jobboard.CurrentJob(ctx).Failures < s.Fails {
-		return "", errors.New("a passing error")
-	}
 	if err := s.failAsPlanned(ctx); err != nil {
 		return "", err
 	}
@@ -299,11 +292,6 @@ func (s statement) work(ctx context.Context) (string, error) {
 	return s.token(ctx), nil
 }
 
-// plannedError is the error of a flaky or broken step.
-type plannedError string
-
-func (e plannedError) Error() string { return string(e) }
-
 func (s statement) failAsPlanned(ctx context.Context) error {
 	kind := "broken"
 	if !s.Broken || s.hold(ctx) {
@@ -313,7 +301,7 @@ func (s statement) failAsPlanned(ctx context.Context) error {
 		}
 	}
 	s.note(ctx, "tried", s.token(ctx))
-	return plannedError(kind + " " + s.token(ctx))
+	return errors.New(kind + " " + s.token(ctx))
 }
 
 func (s statement) post(ctx context.Context) error {

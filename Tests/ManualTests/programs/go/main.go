@@ -36,7 +36,7 @@ func charge(id int) (string, error) { return fmt.Sprint("receipt-", id), nil }
 
 // tab worker
 func work(ctx context.Context, client *jobboard.Client) error {
-	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{Strict: true})
+	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{})
 	resize.Handle(worker, func(ctx context.Context, job *jobboard.Job[Image]) (string, error) {
 		return "small-" + job.Details.File, nil
 	})

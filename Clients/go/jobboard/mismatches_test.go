@@ -3,7 +3,6 @@ package jobboard_test
 import (
 	"bytes"
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"io"
@@ -15,7 +14,6 @@ import (
 
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
 	"jobboard.example/jobboard.git/Clients/go/jobboardtest"
-	"jobboard.example/jobboard.git/Clients/go/outbox"
 )
 
 func isHeldOrFailed(job *jobboard.JobInfo) bool {
@@ -35,8 +33,8 @@ func TestAnotherTypeForAPassedSignalHoldsTheJobButASendersMistakeDoesNot(t *test
 	ctx, client := setUp(t)
 	passed := must(echo.Post(ctx, client, nil))
 	equal(t, passed.Signal(ctx, "amount", "five"), nil)
-	jobboardtest.RunUntilIdle(t, strictWorker(client, payment[string]))
-	changed := strictWorker(client, payment[int])
+	jobboardtest.RunUntilIdle(t, workerWith(client, payment[string]))
+	changed := workerWith(client, payment[int])
 	equal(t, len(must(changed.Check(ctx))), 1)
 
 	mistaken := must(echo.Post(ctx, client, nil))
@@ -48,7 +46,7 @@ func TestAnotherTypeForAPassedSignalHoldsTheJobButASendersMistakeDoesNot(t *test
 
 func TestAStepsFunctionCannotTurnAMismatchIntoItsFailure(t *testing.T) {
 	var e effects
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 		return jobboard.StepWith(ctx, "outer", func(ctx context.Context) (any, error) {
 			if e.add("outer") == 1 {
 				must(jobboard.Step(ctx, "inner", func(context.Context) (int, error) { return 5, nil }))
@@ -66,31 +64,10 @@ func TestAStepsFunctionCannotTurnAMismatchIntoItsFailure(t *testing.T) {
 	equal(t, names, []string{"inner", "$attempt:outer:1"})
 }
 
-type notingTransaction struct{ *effects }
-
-func (n notingTransaction) ExecContext(context.Context, string, ...any) (sql.Result, error) {
-	n.add("insert")
-	return nil, nil
-}
-
-func TestAStrictHandlerPostsToAnOutboxOnlyInsideSteps(t *testing.T) {
-	var e effects
-	post := func(ctx context.Context) (any, error) {
-		return nil, outbox.Outbox{Dialect: outbox.SQLite}.Post(ctx, notingTransaction{&e}, undo.Job(nil))
-	}
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
-		must(jobboard.Step(ctx, "mail", post))
-		return post(ctx)
-	})
-	job := when(ctx, t, handle, func(job *jobboard.JobInfo) bool { return isHeldOrFailed(job) || job.State == jobboard.Complete })
-	contains(t, job.LastFailure, "inside Step")
-	equal(t, e.String(), "insert")
-}
-
 func TestALaterStepPassesASplitListUnlessAnotherBranchAsksForIt(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
-	listing := []byte(`{"uuid": "u", "name": "echo", "steps": [
+	listing := []byte(`{"uuid": "u", "name": "echo", "strict": "begun", "steps": [
 		{"name": "all[0]", "kind": "child", "state": "done", "ended_on": "2026-01-01T00:00:00Z"},
 		{"name": "ship", "kind": "value", "state": "done", "started_on": "2026-01-02T00:00:00Z"}]}`)
 	var e effects
@@ -99,12 +76,12 @@ func TestALaterStepPassesASplitListUnlessAnotherBranchAsksForIt(t *testing.T) {
 		_, err := jobboard.CallAll[any](ctx, "all", []jobboard.NewJob{undo.Job(1), undo.Job(2)})
 		return err
 	}
-	beside := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+	beside := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 		// Go tends to start the last goroutine first.
 		return nil, jobboard.Parallel(ctx, ship, call)
 	})
 	equal(t, len(must(beside.CheckListing(ctx, listing))), 0)
-	before := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+	before := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 		return nil, errors.Join(call(ctx), ship(ctx))
 	})
 	contains(t, must(before.CheckListing(ctx, listing))[0].Reason, "with 1 children, but now has 2")
@@ -113,13 +90,13 @@ func TestALaterStepPassesASplitListUnlessAnotherBranchAsksForIt(t *testing.T) {
 func TestAWaitOfAnotherKindIsNoMismatchIfAnotherBranchAsksForIt(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
-	listing := []byte(`{"uuid": "u", "name": "echo", "steps": [
+	listing := []byte(`{"uuid": "u", "name": "echo", "strict": "begun", "steps": [
 		{"name": "reply", "kind": "signal", "signal": "reply", "state": "pending"}]}`)
 	wait := func(ctx context.Context) error { _, err := jobboard.WaitFor[any](ctx, "reply"); return err }
 	sleep := func(ctx context.Context) error { return jobboard.Sleep(ctx, "reply", timeout) }
 	check := func(branches ...func(context.Context) error) []jobboard.Mismatch {
 		handler := func(ctx context.Context, _ *job) (any, error) { return nil, jobboard.Parallel(ctx, branches...) }
-		return must(strictWorker(client, handler).CheckListing(ctx, listing))
+		return must(workerWith(client, handler).CheckListing(ctx, listing))
 	}
 	equal(t, []int{len(check(wait, sleep)), len(check(sleep, wait)), len(check(sleep))}, []int{0, 0, 1})
 }
@@ -130,7 +107,7 @@ func TestACheckReportsAJobWhoseListingOnlyRefersToAResult(t *testing.T) {
 	listing := []byte(`
 		{"uuid": "large", "name": "echo", "steps": [{"name": "a", "kind": "child", "state": "done", "referenced": true}]}
 		{"uuid": "small", "name": "echo", "steps": [{"name": "a", "kind": "child", "state": "done", "value": 1}]}`)
-	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) { return undo.Call(ctx, "a", nil) })
+	worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) { return undo.Call(ctx, "a", nil) })
 	found := must(worker.CheckListing(ctx, listing))
 	equal(t, len(found), 1)
 	equal(t, found[0].UUID, "large")
@@ -158,7 +135,7 @@ func TestACancelledChildReportsItsEndAlthoughItsResultIsRefused(t *testing.T) {
 		node.ServeHTTP(w, r)
 	}))
 	charge := jobboard.NewTask[any, any]("charge")
-	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) { return charge.Call(ctx, "charge", nil) })
+	worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) { return charge.Call(ctx, "charge", nil) })
 	charge.Handle(worker, func(_ context.Context, job *job) (any, error) {
 		err := client.Cancel(ctx, job.CalledBy.UUID)
 		trashed(ctx, t, charge.Lookup(client, job.UUID))
@@ -175,7 +152,7 @@ func TestACancelledChildReportsItsEndAlthoughItsResultIsRefused(t *testing.T) {
 func TestAGoroutineThatIsSlowToAskForItsStepIsNotTakenForChangedCode(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
-	listing := []byte(`{"uuid": "u", "name": "echo", "steps": [
+	listing := []byte(`{"uuid": "u", "name": "echo", "strict": "begun", "steps": [
 		{"name": "all[0]", "kind": "child", "state": "done", "ended_on": "2026-01-01T00:00:00Z"},
 		{"name": "reply", "kind": "signal", "signal": "reply", "state": "pending", "started_on": "2026-01-02T00:00:00Z"}]}`)
 	wait := func(ctx context.Context) (any, error) { return jobboard.WaitFor[any](ctx, "other") }
@@ -183,7 +160,7 @@ func TestAGoroutineThatIsSlowToAskForItsStepIsNotTakenForChangedCode(t *testing.
 		return jobboard.CallAll[any](ctx, "all", []jobboard.NewJob{undo.Job(1), undo.Job(2)})
 	}
 	for _, own := range []func(context.Context) (any, error){wait, call} {
-		worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+		worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 			defer time.AfterFunc(300*time.Millisecond, func() { _, _ = jobboard.WaitFor[any](ctx, "reply") }).Stop()
 			return own(ctx)
 		})
@@ -194,9 +171,9 @@ func TestAGoroutineThatIsSlowToAskForItsStepIsNotTakenForChangedCode(t *testing.
 func TestARequestAfterTheSuspensionDoesNotLetAnotherWaitReplaceTheRecordedOne(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
-	listing := []byte(`{"uuid": "u", "name": "echo", "steps": [
+	listing := []byte(`{"uuid": "u", "name": "echo", "strict": "begun", "steps": [
 		{"name": "old", "kind": "signal", "signal": "old", "state": "pending"}]}`)
-	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+	worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 		_, err := jobboard.WaitFor[any](ctx, "new")
 		return nil, errors.Join(err, jobboard.Sleep(ctx, "nap", timeout))
 	})

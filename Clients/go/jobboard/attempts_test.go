@@ -19,10 +19,10 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
 )
 
-func TestAStrictHandlerDoesNotSeeAnErrorThatARetryOvercomes(t *testing.T) {
+func TestAHandlerDoesNotSeeAnErrorThatARetryOvercomes(t *testing.T) {
 	var e effects
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
-		err := e.step(ctx, "ship", 2)
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
+		err := e.step(ctx, "ship", 2, jobboard.Attempts(3))
 		if err != nil {
 			_ = e.step(ctx, "refund", 0)
 		}
@@ -33,9 +33,27 @@ func TestAStrictHandlerDoesNotSeeAnErrorThatARetryOvercomes(t *testing.T) {
 	equal(t, must(handle.Job(ctx)).Failures, 0)
 }
 
-func TestAllRunsGetTheSameLastErrorOfAStrictStep(t *testing.T) {
+func TestAfterACaughtErrorOnlyTheOtherPathHasEffects(t *testing.T) {
+	for _, path := range [][2]string{{"card", "invoice"}, {"ship", "refund"}} {
+		t.Run(path[1], func(t *testing.T) {
+			var e effects
+			ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
+				// A third call would succeed.
+				err := e.step(ctx, path[0], 2)
+				if hasFailed(err) {
+					err = e.step(ctx, path[1], 0)
+				}
+				return nil, errors.Join(err, jobboard.Sleep(ctx, "replay", 0))
+			}, noBackoff)
+			must(handle.Result(ctx))
+			equal(t, strings.Fields(e.String()), []string{path[0], path[0], path[1]})
+		})
+	}
+}
+
+func TestAllRunsGetTheSameLastErrorOfAStep(t *testing.T) {
 	var e, seen effects
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 		_, err := jobboard.StepWith(ctx, "ship", func(context.Context) (any, error) {
 			if e.add("ship") == 1 {
 				panic("at first")
@@ -57,20 +75,20 @@ func TestAllRunsGetTheSameLastErrorOfAStrictStep(t *testing.T) {
 	equal(t, []any{last.State, last.Handled, last.Duration > 0, job.Strict}, []any{"failed", true, true, "required"})
 }
 
-func TestTheErrorsAndOptionsThatDecideAStrictStepsAttempts(t *testing.T) {
+func TestTheErrorsAndOptionsThatDecideAStepsAttempts(t *testing.T) {
 	never := jobboard.RetryIf(func(error) bool { return false })
 	for title, each := range map[string]struct {
 		err    error
 		option jobboard.HandlerOption
 		want   int32
 	}{
-		"the job's limit": {errBoom, noBackoff, 3}, "Reject": {jobboard.Reject(errBoom), noBackoff, 1},
+		"the job's limit": {errBoom, noBackoff, 2}, "Reject": {jobboard.Reject(errBoom), noBackoff, 1},
 		"Keep": {jobboard.Keep(errBoom), noBackoff, 1}, "RetryIf": {errBoom, never, 1},
-		"RetryAfter": {jobboard.RetryAfter(0, errBoom), jobboard.Backoff(time.Hour, time.Hour), 3},
+		"RetryAfter": {jobboard.RetryAfter(0, errBoom), jobboard.Backoff(time.Hour, time.Hour), 2},
 	} {
 		t.Run(title, func(t *testing.T) {
 			var calls atomic.Int32
-			ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+			ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 				return jobboard.Step(ctx, "ship", func(context.Context) (any, error) { calls.Add(1); return nil, each.err })
 			}, each.option)
 			contains(t, trashed(ctx, t, handle).LastFailure, `"ship" has failed: boom`)
@@ -80,7 +98,7 @@ func TestTheErrorsAndOptionsThatDecideAStrictStepsAttempts(t *testing.T) {
 }
 
 func TestABackoffSuspendsTheJobAlsoAfterTheHandlersOwnDeadline(t *testing.T) {
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		return jobboard.Step(ctx, "ship", func(ctx context.Context) (any, error) { cancel(); return nil, ctx.Err() })
@@ -91,7 +109,7 @@ func TestABackoffSuspendsTheJobAlsoAfterTheHandlersOwnDeadline(t *testing.T) {
 
 func TestAStepsTimeLimitFailsAnAttemptAndKeepsALateResult(t *testing.T) {
 	var e effects
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 		return jobboard.StepWith(ctx, "ship", func(ctx context.Context) (any, error) {
 			if <-ctx.Done(); e.add("ship") == 1 {
 				return nil, ctx.Err()
@@ -104,7 +122,7 @@ func TestAStepsTimeLimitFailsAnAttemptAndKeepsALateResult(t *testing.T) {
 
 func TestATasksTimeLimitIsForEachStretchOfCodeAndIsNotPosted(t *testing.T) {
 	var e effects
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 		_, err := jobboard.StepWith(ctx, "long", func(ctx context.Context) (any, error) {
 			time.Sleep(700 * time.Millisecond)
 			e.add(fmt.Sprint(ctx.Err()))
@@ -124,7 +142,7 @@ func TestAStepThatIgnoresItsTimeLimitHoldsTheJob(t *testing.T) {
 	}
 	t.Parallel()
 	ctx, client := setUp(t)
-	worker := strictWorker(client, func(inner context.Context, _ *job) (any, error) {
+	worker := workerWith(client, func(inner context.Context, _ *job) (any, error) {
 		hang := func(context.Context) (any, error) { <-ctx.Done(); return nil, nil }
 		return jobboard.StepWith(inner, "ship", hang, jobboard.TimeLimit(time.Millisecond))
 	})
@@ -135,13 +153,13 @@ func TestAStepThatIgnoresItsTimeLimitHoldsTheJob(t *testing.T) {
 	equal(t, job.Failures, 0)
 }
 
-func TestAStoppingStrictWorkerStartsNoFurtherStep(t *testing.T) {
+func TestAStoppingWorkerStartsNoFurtherStep(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	var e effects
-	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+	worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 		must(jobboard.Step(ctx, "first", func(context.Context) (any, error) { stop(); return nil, nil }))
 		return nil, e.step(ctx, "second", 0)
 	})
@@ -151,26 +169,10 @@ func TestAStoppingStrictWorkerStartsNoFurtherStep(t *testing.T) {
 	equal(t, []any{e.String(), job.State, len(job.Steps), job.Failures, job.Claims}, []any{"", jobboard.Unclaimed, 1, 0, 0})
 }
 
-func TestAStrictHandlerPostsAndSignalsOnlyInsideSteps(t *testing.T) {
-	t.Parallel()
-	ctx, client := setUp(t)
-	mail := jobboard.NewTask[any, any]("mail", jobboard.Delay(time.Hour))
-	post := func(ctx context.Context) (any, error) { _, err := mail.Post(ctx, client, nil); return nil, err }
-	start(t, strictWorker(client, func(ctx context.Context, job *job) (any, error) {
-		if err := client.Signal(ctx, job.UUID, "early", nil); err == nil {
-			return nil, nil
-		}
-		must(jobboard.Step(ctx, "mail", post))
-		return post(ctx)
-	}))
-	contains(t, trashed(ctx, t, must(echo.Post(ctx, client, nil))).LastFailure, "inside Step", "FollowUp")
-	equal(t, len(collect(client.Jobs(ctx, jobboard.JobQuery{Name: "mail"}))), 1)
-}
-
-func TestAStrictHandlersGoroutineGetsItsTurnAfterAnotherIsSuspended(t *testing.T) {
+func TestAHandlersGoroutineGetsItsTurnAfterAnotherIsSuspended(t *testing.T) {
 	var e effects
 	var runs atomic.Int32
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 		// In the first run the step comes after the suspension, and later before the wait.
 		isFirst, turn := runs.Add(1) == 1, make(chan bool)
 		inTurn := func(goesFirst bool, branch func() error) func(context.Context) error {
@@ -193,16 +195,16 @@ func TestAStrictHandlersGoroutineGetsItsTurnAfterAnotherIsSuspended(t *testing.T
 	must(handle.Result(ctx))
 }
 
-func TestStrictBranchesWithAmbiguousWaitsAreRefusedBeforeTheyWait(t *testing.T) {
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+func TestBranchesWithAmbiguousWaitsAreRefusedBeforeTheyWait(t *testing.T) {
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 		nap := func(ctx context.Context) error { return jobboard.Sleep(ctx, "nap", time.Hour) }
 		return nil, jobboard.Parallel(ctx, nap, nap)
 	})
 	contains(t, trashed(ctx, t, handle).LastFailure, `"nap"`, "give each its own")
 }
 
-func TestTheRoundsOfALoopInsideAStrictBranchMayRepeatAWaitsName(t *testing.T) {
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+func TestTheRoundsOfALoopInsideABranchMayRepeatAWaitsName(t *testing.T) {
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 		nap := func(ctx context.Context) error { return jobboard.Sleep(ctx, "nap", 0) }
 		return nil, jobboard.Parallel(ctx, func(ctx context.Context) (err error) {
 			for round := 0; round < 2 && err == nil; round++ {
@@ -214,12 +216,12 @@ func TestTheRoundsOfALoopInsideAStrictBranchMayRepeatAWaitsName(t *testing.T) {
 	must(handle.Result(ctx))
 }
 
-func TestAStrictListOfChildrenThatAQuotaSplitsIsNoMismatch(t *testing.T) {
+func TestAListOfChildrenThatAQuotaSplitsIsNoMismatch(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
 	limit := []string{"board", "set", client.Board(), "--max-jobs", "3", "--nodes", nodeAddress, "--timeout", "5m"}
 	must(exec.Command(cmp.Or(os.Getenv("JOBBOARD"), "jobboard"), limit...).Output())
-	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+	worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 		results, err := jobboard.CallAll[any](ctx, "all", slices.Repeat([]jobboard.NewJob{undo.Job(nil)}, 4))
 		return len(results), err
 	})
@@ -230,11 +232,11 @@ func TestAStrictListOfChildrenThatAQuotaSplitsIsNoMismatch(t *testing.T) {
 	equal(t, string(job.Result), "4")
 }
 
-func TestARestoreFromTheMiddleOfAStrictListCallsTheRest(t *testing.T) {
+func TestARestoreFromTheMiddleOfAListCallsTheRest(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
 	var e effects
-	worker := strictWorker(client, func(ctx context.Context, _ *job) (any, error) {
+	worker := workerWith(client, func(ctx context.Context, _ *job) (any, error) {
 		return jobboard.CallAll[any](ctx, "all", []jobboard.NewJob{undo.Job("a"), undo.Job("b")})
 	})
 	undo.Handle(worker, func(_ context.Context, job *job) (any, error) {
@@ -253,7 +255,7 @@ func TestARestoreFromTheMiddleOfAStrictListCallsTheRest(t *testing.T) {
 
 func TestAHandlerGoesOnAfterAFailedBranchOnlyOnceTheOthersStepsHaveEnded(t *testing.T) {
 	var e effects
-	ctx, handle := runStrict(t, func(ctx context.Context, _ *job) (any, error) {
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
 		err := jobboard.Parallel(ctx,
 			func(ctx context.Context) error { return e.step(ctx, "car", 1, jobboard.Attempts(1)) },
 			func(ctx context.Context) error {
@@ -272,7 +274,7 @@ func TestARestoreRepeatsAFailedStepUnlessTheJobHasMadeUpForIt(t *testing.T) {
 	t.Parallel()
 	ctx, client := setUp(t)
 	var e effects
-	start(t, strictWorker(client, func(ctx context.Context, job *job) (any, error) {
+	start(t, workerWith(client, func(ctx context.Context, job *job) (any, error) {
 		err := e.step(ctx, fmt.Sprint("ship-", job.Details), 3)
 		if hasFailed(err) && job.Details == "refunded" {
 			_ = e.step(ctx, "refund", 0)
@@ -288,10 +290,9 @@ func TestARestoreRepeatsAFailedStepUnlessTheJobHasMadeUpForIt(t *testing.T) {
 	contains(t, fmt.Sprint(client.Restore(ctx, refunded.UUID, jobboard.RestoreOptions{})), "ship-refunded")
 }
 
-func TestFiveStrictStepsTakeFiveRecordsAndAClusterWithoutFormat6NoneOfThem(t *testing.T) {
+func TestFiveStepsTakeFiveRecords(t *testing.T) {
 	t.Parallel()
-	var records, refusals atomic.Int32
-	var isUpgraded atomic.Bool
+	var records atomic.Int32
 	ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
 		body := must(io.ReadAll(r.Body))
 		r.Body = io.NopCloser(bytes.NewReader(body))
@@ -299,25 +300,15 @@ func TestFiveStrictStepsTakeFiveRecordsAndAClusterWithoutFormat6NoneOfThem(t *te
 		if bytes.Contains(body, []byte(`"action":"record"`)) && !bytes.Contains(body, []byte(`"steps":[{"name":"s`)) {
 			records.Add(1)
 		}
-		refusals.Add(int32(bytes.Count(body, []byte(`"unstarted":true`))))
-		if !isUpgraded.Load() {
-			r.Header.Set("Jobboard-Steps-Version", "2")
-		}
 		node.ServeHTTP(w, r)
 	}))
 	var e effects
-	worker := strictWorker(client, func(ctx context.Context, _ *job) (_ any, err error) {
+	worker := workerWith(client, func(ctx context.Context, _ *job) (_ any, err error) {
 		for i := range 5 {
 			err = errors.Join(err, e.step(ctx, fmt.Sprint("s", i), 0))
 		}
 		return nil, err
 	})
-	stop := start(t, worker)
-	early := must(echo.Post(ctx, client, nil))
-	eventually(t, "the job is abandoned", func() bool { return refusals.Load() > 0 })
-	stop()
-	equal(t, []any{e.String(), early.Cancel(ctx)}, []any{"", nil})
-	isUpgraded.Store(true)
 	start(t, worker)
 	must(must(echo.Post(ctx, client, nil)).Result(ctx))
 	equal(t, []any{e.String(), records.Load()}, []any{"s0 s1 s2 s3 s4", int32(0)})

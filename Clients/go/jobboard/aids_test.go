@@ -15,21 +15,10 @@ type handlerFunction = func(context.Context, *job) (any, error)
 
 var noBackoff = jobboard.Backoff(0, 0)
 
-func strictWorker(client *jobboard.Client, handler handlerFunction, options ...jobboard.HandlerOption) *jobboard.Worker {
-	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{TTL: timeout, Strict: true})
-	// A guess would panic.
-	worker.SetGuesses(nil)
+func workerWith(client *jobboard.Client, handler handlerFunction, options ...jobboard.HandlerOption) *jobboard.Worker {
+	worker := newWorker(client)
 	echo.Handle(worker, handler, options...)
 	return worker
-}
-
-func runStrict(
-	t *testing.T, handler handlerFunction, options ...jobboard.HandlerOption,
-) (context.Context, jobboard.JobHandle[any]) {
-	t.Parallel()
-	ctx, client := setUp(t)
-	start(t, strictWorker(client, handler, options...))
-	return ctx, must(echo.Post(ctx, client, nil, jobboard.MaxFailures(3)))
 }
 
 // effects notes what has happened, in order.
