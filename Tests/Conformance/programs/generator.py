@@ -7,6 +7,8 @@ Json = dict[str, Any]
 Block = list[Json]
 #: A sleep or timeout that never ends.
 DAY_MS = 86_400_000
+#: The steps after a stop's gate. A worker may take a moment to notice its signal, but not as long as all these.
+CHAIN = 10
 
 
 def step(**keys: Any) -> Json:
@@ -19,6 +21,10 @@ def sleep(ms: int, **keys: Any) -> Json:
 
 def wait(send: str | None, **keys: Any) -> Json:
     return {"do": "wait", **({"send": send} if send else {}), **keys}
+
+
+def post(**keys: Any) -> Json:
+    return {"do": "post", **keys}
 
 
 def reject(**keys: Any) -> Json:
@@ -42,7 +48,7 @@ def loop(times: int, *body: Json) -> Json:
 
 
 def generate(seed: int, features: frozenset[str]) -> Json:
-    """`features`: what the batch's runtimes and cluster can do; see `Setting.features`."""
+    """`features`: what the batch's runtimes can do; see `Setting.features`."""
     return {"seed": seed} | Generator(seed, features).program()
 
 
@@ -54,16 +60,16 @@ def crowded(seed: int) -> Json:
 class Generator:
     def __init__(self, seed: int, features: frozenset[str]) -> None:
         self.random, self.features = random.Random(seed), features
-        self.is_format_5 = "format 5" in features
 
     def chance(self, probability: float) -> bool:
         return self.random.random() < probability
 
     def program(self) -> Json:
-        fates = {self.plain: 10, self.cancelled: 5, self.failing: 3, self.orphaned: 1, self.looping: "continue" in self.features}
-        fates |= {self.shared: self.is_format_5, self.persevering: 0.3 * self.is_format_5}
-        fates |= {self.deployed: 3 * ("version" in self.features), self.sleeping_apart: "branches" in self.features}
-        fates |= {self.remedied: 2 * ("remedy" in self.features)}
+        fates = {self.plain: 7, self.cancelled: 4, self.failing: 2, self.orphaned: 0.5, self.shared: 0.5}
+        fates |= {self.looping: "continue" in self.features, self.renewed: "continue" in self.features}
+        fates |= {self.deployed: "version" in self.features, self.changed: 6 * ("rollback" in self.features)}
+        fates |= {self.stopped: 2 * ("stop" in self.features), self.refunded: 2, self.gathered: 2, self.interrupted: 1}
+        fates |= {self.posting: 1}
         return self.random.choices(list(fates), list(fates.values()))[0]()
 
     # Whole programs
@@ -83,12 +89,10 @@ class Generator:
         self.features -= {"race"}
         once = [reject(once=True), step()]
         failures = [reject(once=True), call(*once), call(call(*once)), call_all([once, [step()], once]), self.step_error()]
-        failure = self.random.choice(failures + [wait("restored", timeout_ms=10, once=True)] * self.is_format_5)
-        handled = [call(*once, catch=[step()])] * (self.is_format_5 and self.chance(0.4))
+        failure = self.random.choice([*failures, wait("restored", timeout_ms=10, once=True)])
+        handled = [call(*once, catch=[step()])] * self.chance(0.4)
         program = {"body": [*self.block(1, least=0), *handled, failure, step()], "hook": self.chance(0.5)}
-        if "keep" in failure:
-            return program | self.aftermath("purge", None)
-        return program | self.aftermath("restore", "restore later", "restore child" if self.is_format_5 else None, None)
+        return program | self.aftermath(self.random.choice(["restore", "bulk restore"]), "restore later", "restore child", None)
 
     def aftermath(self, *choices: str | None) -> Json:
         return {"after": after} if (after := self.random.choice(choices)) else {}
@@ -100,15 +104,6 @@ class Generator:
     def shared(self) -> Json:
         return {"body": [*self.block(0, least=0), call(step(hold=True, cancel=True), key="shared", fixed=True)]}
 
-    def persevering(self) -> Json:
-        # A child has its library's default limit of failures.
-        return {"body": [call(loop(22, step(fails=True)))]}
-
-    def sleeping_apart(self) -> Json:
-        soon = [step(ms=20), sleep(10, name="delay"), step(cancel=True)]
-        never = [step(), sleep(DAY_MS, name="delay"), step(cancel=True)]
-        return {"body": [parallel(soon, never, fixed=True)]}
-
     def deployed(self) -> Json:
         change = {"do": "version", "sides": [[step(), *self.block(0, least=0)], [step(), *self.block(0, least=0)]]}
         pauses = [[wait("changed")] * self.chance(0.5) for _ in range(2)]
@@ -118,12 +113,6 @@ class Generator:
             body.insert(body.index(change), self.random.choice([sleep(0, added=True), call(added=True)]))
         return {"body": body}
 
-    def remedied(self) -> Json:
-        """Once its step has succeeded, runs skip the first wait, and come to another of the same name."""
-        first, second = (wait(self.random.choice(["early", "asked"]), name="customer") for _ in range(2))
-        between = self.random.choice([[step(fails=True)], [step(fails=True)], [wait("changed")], [sleep(60)], []])
-        return {"body": [*self.block(0, least=0), step(remedy=[first]), *between, second, *self.block(0)]}
-
     def looping(self) -> Json:
         body: Block = []
         for _ in range(self.random.randint(2, 4)):
@@ -132,8 +121,78 @@ class Generator:
             body = [deposit, *self.block(self.random.randrange(2), most=2), *onward]
         return {"body": [call(*body)] if self.chance(0.3) else body}
 
-    def step_error(self) -> Json:
-        return step(keep=True)
+    def renewed(self) -> Json:
+        onward = {"do": "continue", "job": {"body": [step()]}}
+        return {"body": [*self.block(0, least=0), call(step()), onward], "setback": True}
+
+    def stopped(self) -> Json:
+        chain = [step(hold=True, stop=True), *(step(ms=20) for _ in range(CHAIN))]
+        return {"body": self.random.choice([chain, chain, [call(*chain)], [parallel(chain, [step()])]]), "fixed": True}
+
+    def refunded(self) -> Json:
+        shipping = [self.step_error(catch=[step()], rethrow=True), call(reject(once=True), step(), catch=[step(), reject()])]
+        order = [self.random.choice(shipping), step()]
+        body = [*self.block(0, least=0), *([call(*order, lasting=True)] if self.chance(0.2) else order)]
+        return {"body": body} | self.aftermath("restore", "bulk restore")
+
+    def gathered(self) -> Json:
+        members = [call(reject(once=True, together=True), step())] * 2 + [step(broken=True, attempts=1, together=True)]
+        branches = [[self.random.choice(members)]] * self.random.randint(2, 4)
+        branches += [[step(hold=True, together=True, slow=True)]] * self.chance(0.6)
+        body = [*self.block(0, least=0), parallel(*branches, group=self.chance(0.3), fixed=True), step()]
+        return {"body": body} | self.aftermath("restore", "bulk restore")
+
+    def interrupted(self) -> Json:
+        """Cancelled while a child is in its last step."""
+        child = call(*self.block(0, least=0, most=1), step(hold=True, cancel=True))
+        return {"body": [*self.block(0, least=0), child], "hook": True} | self.aftermath("restore later", None)
+
+    def posting(self) -> Json:
+        """A plain task, or one that turns out too late not to be."""
+        late = self.random.choice([[], [], [step(after_post=True)], [sleep(10, after_post=True)]])
+        return {"body": [*[post(plain=True)] * self.random.randint(1, 2), *late], "fixed": True}
+
+    def changed(self) -> Json:
+        kinds = [self.other_kind, self.other_signal, self.other_name, self.other_race]
+        change = self.random.choice([*kinds, self.other_name, self.other_race, self.other_children])()
+        added = [step(added=True)] * ("renamed" in change and "added" in self.features and self.chance(0.5))
+        if "was" in change and self.chance(0.2):
+            change = parallel([change], self.block(0))
+        # The sooner a job gets there, the more often it does so under the old code.
+        before = self.block(1) if self.chance(0.4) else []
+        body = [*before, *added, change, *self.block(0, least=0), *[wait("changed")] * self.chance(0.85), step()]
+        return {"body": [call(*body)] if self.chance(0.2) else body, "hook": True}
+
+    # Changes of code
+
+    def other_kind(self) -> Json:
+        kinds = [step(), sleep(10), wait(self.random.choice(["asked", "changed"])), call(step())]
+        kinds += [call_all([[], [step()]]), call_all([[], [], []])]
+        if "first" in self.features:
+            kinds.append({"do": "first", "waits": [sleep(10), wait(None)], "sides": [[], []]})
+        new, old = self.random.sample(kinds, 2)
+        return new | {"was": old}
+
+    def other_signal(self) -> Json:
+        return wait("asked", was=wait(self.random.choice(["asked", "changed"])))
+
+    def other_name(self) -> Json:
+        return wait("changed", renamed=True, copies=self.random.randint(1, 2))
+
+    def other_race(self) -> Json:
+        if "first" not in self.features:
+            return self.other_kind()
+        winner = self.random.choice([wait("asked"), wait("asked"), wait("changed"), wait("changed"), sleep(10), call(step())])
+        waits = [winner, wait(None) if winner["do"] == "sleep" else sleep(DAY_MS), wait(None)]
+        old, new = self.random.choice([([0, 1], [0, 1, 2]), ([0, 1], [2, 0, 1]), ([1, 0, 2], [1, 0]), ([0, 1], [1, 0])])
+        return {"do": "first", "waits": waits, "sides": [self.side() for _ in waits], "old": old, "new": new}
+
+    def other_children(self) -> Json:
+        if "first" not in self.features:
+            return self.other_kind()
+        waits = [call(self.random.choice([step(), step(), wait("changed")])), call(sleep(DAY_MS)), call(sleep(DAY_MS))]
+        change = self.random.choice([{"new": [1, 0], "fits": True}, {"new": [2, 0, 1]}])
+        return {"do": "first", "waits": waits, "sides": [[step()] for _ in waits], "old": [0, 1], **change}
 
     # Parts that end without an error
 
@@ -148,11 +207,19 @@ class Generator:
             makers |= {self.parallel: 1.5, self.twins: 1, self.beside: 0.5, self.race: 2 * ("race" in self.features)}
         return self.random.choices(list(makers), list(makers.values()))[0](max(depth - 1, 0))
 
+    def step_error(self, **keys: object) -> Json:
+        return step(broken=True, attempts=self.random.randint(1, 3), **keys)
+
     def side(self) -> Block:
         return [step(), *self.block(0, least=0, most=1)]
 
     def step(self, _: int) -> Json:
-        return self.random.choice([step(), step(), step(), step(ms=10), step(fails=True), step(keep=True, catch=[step()])])
+        passing = step(flaky=self.random.choice([1, 1, 2]))
+        exhausted = step(flaky=50, attempts=self.random.randint(1, 3), catch=[step()])
+        others = [passing, passing | {"catch": [step()], "rethrow": True}, exhausted, step(keep=True, catch=[step()])]
+        # Only after a step is a job known to be a workflow.
+        others.append(loop(1, step(), post()) | {"fixed": True})
+        return self.random.choice([step(), step(), step(), step(), step(ms=10), *others])
 
     def sleep(self, _: int) -> Json:
         return sleep(self.random.choice([-5, 0, 1, 10, 10, 30, 30, 60]))
@@ -165,15 +232,25 @@ class Generator:
         return wait(self.random.choice(["early", "asked", "asked", "changed"]), **keys)
 
     def call(self, depth: int) -> Json:
+        if self.chance(0.3):
+            return self.retries()
         if self.chance(0.25):
-            return call(step(), reject(once=self.is_format_5 and self.chance(0.5)), catch=self.side())
+            return call(step(), reject(once=self.chance(0.5)), catch=self.side())
         return call(*self.block(depth), detach=self.chance(0.2))
+
+    def retries(self) -> Json:
+        """Tries a child again after each failure."""
+        attempt = call(step(), hook=True)
+        for _ in range(self.random.randint(1, 2)):
+            between: Block = [step()] * self.chance(0.3)
+            attempt = call(step(), reject(), hook=True, slow_hook=self.chance(0.6), catch=[*between, attempt])
+        return attempt
 
     def call_all(self, _: int) -> Json:
         bodies = [self.block(0, least=0, most=1) for _ in range(self.random.randint(2, 3))]
         if self.chance(0.2):
             return call_all([*bodies, [reject()]], catch=self.side())
-        return call_all(bodies, shuffle=self.is_format_5 and self.chance(0.6))
+        return call_all(bodies, shuffle=self.chance(0.6))
 
     def loop(self, _: int) -> Json:
         return loop(self.random.randint(2, 3), *self.block(0))
@@ -183,10 +260,8 @@ class Generator:
         return parallel(*branches, group=self.chance(0.5))
 
     def twins(self, _: int) -> Json:
-        """Branches that share their code, and with it the name of a wait."""
-        name = f"twin{self.random.randrange(10**6)}"
-        keys = {"signal": name, "identical": True} if "identical waits" in self.features and self.chance(0.4) else {}
-        return parallel(*([step(ms=ms), wait("asked", name=name, **keys), step()] for ms in (20, 1)))
+        """Branches that share their code, and come to their waits in another order in each run."""
+        return parallel(*([step(ms=ms), wait("asked"), step()] for ms in (20, 1)))
 
     def beside(self, _: int) -> Json:
         return {"do": "beside", "wait": self.random.choice([sleep(20), wait("asked"), wait("early"), call(step())])}

@@ -15,7 +15,6 @@ from Conformance.programs.generator import Json
 from Conformance.programs.plan import Plan
 from Conformance.programs.record import Record
 from Conformance.programs.settings import Setting, start_driver
-from Conformance.programs.strict_surroundings import StrictSurroundings
 from Conformance.programs.surroundings import Surroundings
 from Conformance.samples import instant
 from Harness.cluster import Cluster
@@ -47,9 +46,8 @@ class _Batch:
         self.killed: set[str] = set()
         self.generations: dict[str, int] = {}
         plans = [Plan(each, f"p{index}") for index, each in enumerate(programs)]
-        records = [Record(plan, setting.format, killed=self.killed, generations=self.generations) for plan in plans]
-        surroundings = StrictSurroundings if setting.is_strict else Surroundings
-        self.programs = {record.plan.label: surroundings(record, self.board) for record in records}
+        records = [Record(plan, killed=self.killed, generations=self.generations) for plan in plans]
+        self.programs = {record.plan.label: Surroundings(record, self.board) for record in records}
         #: The programs that are posted after the change of workers.
         self.postponed = [each for each in self.programs.values() if setting.is_stopped and each.needs_calm]
         self.owners = {each.root: each for each in self.programs.values()}
@@ -67,13 +65,13 @@ class _Batch:
     def run(self) -> list[Record]:
         setting, programs = self.setting, self.programs.values()
         # Held jobs are offered again with this backoff.
-        options = {"first_backoff_ms": 2, "longest_backoff_ms": 800 if setting.is_strict else 4}
+        options = {"first_backoff_ms": 2, "longest_backoff_ms": 800}
         options |= {"keep_complete": 0} if setting.is_forgetful else {}
         self.board.ask("set", options | ({"max_jobs": len(programs)} if setting.is_crowded else {}))
         self.post([each for each in programs if each not in self.postponed])
         self.start(setting.first, has_old_code=bool(setting.second))
         unfinished = self.follow()
-        if unfinished and setting.is_strict and setting.second:
+        if unfinished and setting.second:
             self.roll_back(unfinished)
             unfinished = self.follow()
         for job in unfinished:
@@ -97,12 +95,11 @@ class _Batch:
     def start(self, runtimes: tuple[str, ...], *, has_old_code: bool) -> None:
         # Held steps must leave slots for the others.
         slots = 16 if self.setting.is_crowded else len(self.programs) + 16
-        is_strict = self.setting.is_strict and not self.setting.is_as_before
         # The end of the grace period would cut off a step on a busy machine.
-        options = {"concurrency": slots, "quiet": True, "grace_ms": TIMEOUT * 100 if self.setting.is_strict else 2000}
+        options = {"concurrency": slots, "quiet": True, "grace_ms": TIMEOUT * 100}
         for runtime in runtimes:
             name = f"{runtime}-{len(self.workers)}"
-            driver = start_driver(runtime, self.board, has_old_code=has_old_code, is_strict=is_strict)
+            driver = start_driver(runtime, self.board, has_old_code=has_old_code)
             self.generations[name] = self.generation
             self.workers[name] = self.stack.enter_context(driver).work(who=name, **options)
 

@@ -1,6 +1,5 @@
 """Turns a program into the details of its jobs, and into an index for the harness and the judge."""
 
-from collections import Counter
 from dataclasses import dataclass, field, replace
 
 from Conformance.programs.generator import Block, Json, parallel, step
@@ -33,7 +32,6 @@ class Plan:
         self.hooks: dict[str, Place] = {}
         #: The instruction that differs in the old code. There is at most one.
         self.change: Place | None = None
-        self._failures: Counter[str] = Counter()
         self.details = {"at": label, "body": self._block(program["body"], label, Place(label, site="s"))}
         #: The label and details of a job that calls the same child.
         self.rival_label = f"{label}.rival"
@@ -64,9 +62,6 @@ class Plan:
         given.setdefault("name", place.site if kind in ("sleep", "wait", "first") else at)
         if kind == "wait":
             given.setdefault("signal", f"{place.site}-signal")
-        if given.get("fails"):
-            self._failures[place.job] += 1
-            given["fails"] = self._failures[place.job]
         if "key" in given:
             given["key"] = f"{self.label}-{given['key']}"
 
@@ -76,9 +71,8 @@ class Plan:
 
         if "waits" in given:
             given["waits"] = inner(given["waits"], "w", member_of=at)
-        for key in ("catch", "remedy"):
-            if key in given:
-                given[key] = inner(given[key], key)
+        if "catch" in given:
+            given["catch"] = inner(given["catch"], "catch")
         for key in ("branches", "sides"):
             if key in given:
                 given[key] = [inner(block, f"{key[0]}{index}") for index, block in enumerate(given[key])]

@@ -7,19 +7,16 @@ import sys
 import time
 from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import replace
 from typing import NamedTuple
 
-from Conformance.board import leader
 from Conformance.driver import ROOT
+from Conformance.programs.evidence import Violation
 from Conformance.programs.generator import Json, crowded, generate
 from Conformance.programs.harness import execute
-from Conformance.programs.judge import Violation, judge
+from Conformance.programs.judge import judge
 from Conformance.programs.record import Record
 from Conformance.programs.settings import RUNTIMES, Setting, setting_for
 from Conformance.programs.shrinker import shrink, size
-from Conformance.programs.strict_generator import generate_strict
-from Conformance.programs.strict_judge import judge_strict
 from Harness.cluster import Cluster
 
 _TITLES = [f"law {number}" for number in range(1, 8)], [f"rule {number}" for number in range(1, 10)]
@@ -37,13 +34,12 @@ class Failure(NamedTuple):
 
 
 def failures_of(cluster: Cluster, setting: Setting, programs: list[Json]) -> list[Failure]:
-    violations = judge_strict if setting.is_strict else judge
-    return [Failure(setting, record, each) for record in execute(cluster, setting, programs) for each in violations(record)]
+    return [Failure(setting, record, each) for record in execute(cluster, setting, programs) for each in judge(record)]
 
 
 def programs_for(cluster: Cluster, setting: Setting, seeds: range) -> list[Json]:
-    features, make = setting.features(cluster), generate_strict if setting.is_strict else generate
-    return [crowded(seed) if setting.is_crowded else make(seed, features) for seed in seeds]
+    features = setting.features(cluster)
+    return [crowded(seed) if setting.is_crowded else generate(seed, features) for seed in seeds]
 
 
 def shrunk(cluster: Cluster, failure: Failure) -> Failure:
@@ -74,21 +70,13 @@ def described(failure: Failure, *, is_full: bool = False) -> str:
 
 
 def batches(options: argparse.Namespace) -> list[tuple[Setting, range]]:
-    seeds = range(options.seed, options.seed + options.programs)
-    count = {"all": 0, "half": len(seeds) // 2, "none": len(seeds)}[options.strict]
-    strict = batches_of(seeds[count:], options, is_strict=True)
-    as_asked = [(replace(setting, is_as_before=options.as_before), part) for setting, part in strict]
-    return batches_of(seeds[:count], options, is_strict=False) + as_asked
-
-
-def batches_of(seeds: range, options: argparse.Namespace, *, is_strict: bool) -> list[tuple[Setting, range]]:
-    runtimes = options.languages
-    crowds = runtimes if options.format >= 5 and len(seeds) >= 200 * len(runtimes) else []
+    seeds, runtimes = range(options.seed, options.seed + options.programs), options.languages
+    crowds = runtimes if len(seeds) >= 200 * len(runtimes) else []
     seeds, others = seeds[: len(seeds) - _CROWD * len(crowds)], seeds[len(seeds) - _CROWD * len(crowds) :]
     each = min(_BATCH, -(-len(seeds) // (2 * len(runtimes)))) or 1
     parts = [seeds[start : start + each] for start in range(0, len(seeds), each)]
-    settings = [setting_for(number, part[0], runtimes, options.format, is_strict=is_strict) for number, part in enumerate(parts)]
-    settings += [Setting((name,), is_crowded=True, is_strict=is_strict) for name in crowds]
+    settings = [setting_for(number, part[0], runtimes) for number, part in enumerate(parts)]
+    settings += [Setting((name,), is_crowded=True) for name in crowds]
     return list(zip(settings, parts + [others[index :: len(crowds)] for index in range(len(crowds))], strict=True))
 
 
@@ -96,31 +84,17 @@ def print_tables(counts: Counter[str], failures: list[Failure]) -> None:
     broken = defaultdict(set)
     for failure in failures:
         broken[row_of(failure.setting), failure.violation.title].add(failure.record.plan.program["seed"])
-    plain = [*RUNTIMES, "mixed"]
-    strict = [f"{row}, strict" for row in plain]
-    for titles, rows in zip(_TITLES, (plain + strict, strict), strict=True):
-        if rows := [row for row in rows if counts[row]]:
-            print(f"{'runtime':20}{'programs':>9}" + "".join(f"{title:>7}" for title in titles))
+    rows = [row for row in (*RUNTIMES, "mixed") if counts[row]]
+    for titles in _TITLES:
+        print(f"{'runtime':12}{'programs':>9}" + "".join(f"{title:>7}" for title in titles))
         for row in rows:
-            print(f"{row:20}{counts[row]:9}" + "".join(f"{len(broken[row, title]):7}" for title in titles))
+            print(f"{row:12}{counts[row]:9}" + "".join(f"{len(broken[row, title]):7}" for title in titles))
     for (title, kind), count in sorted(Counter(failure.check for failure in failures).items()):
         print(f"{title} ({kind}): {count}")
 
 
 def row_of(setting: Setting) -> str:
-    return (setting.runtimes[0] if len(setting.runtimes) == 1 else "mixed") + ", strict" * setting.is_strict
-
-
-def start_cluster(format: int) -> Cluster:
-    program = os.environ.get("JOBBOARD") or ROOT / ".build/debug/jobboard"
-    if format >= 5:
-        return Cluster(program, election_timeout_ms=3000).start()
-    # A new cluster has the newest format.
-    cluster = Cluster.stored(program, ROOT / "Tests/ReleasedTests/Releases/0.4.0/compacted.tar.xz").start()
-    # The harness asks the first node, and a follower's events may lag.
-    first = leader(cluster)
-    cluster.running = {first: cluster.running[first]} | cluster.running
-    return cluster
+    return setting.runtimes[0] if len(setting.runtimes) == 1 else "mixed"
 
 
 def parsed() -> argparse.Namespace:
@@ -128,13 +102,9 @@ def parsed() -> argparse.Namespace:
     parser.add_argument("--programs", type=int, default=1000)
     parser.add_argument("--languages", nargs="+", choices=[*RUNTIMES, "python"], default=RUNTIMES, help="python means two")
     parser.add_argument("--seed", type=int, default=1, help="of the first program")
-    parser.add_argument("--format", type=int, choices=(4, 5), default=5)
-    parser.add_argument("--strict", choices=("all", "none", "half"), default="half", help="how many programs are strict")
-    parser.add_argument("--as-before", action="store_true", help="run only strict programs, on workers that are not strict")
     parser.add_argument("--no-shrink", action="store_true", help="print an example of each kind of violation, as it was found")
     parser.add_argument("--verbose", action="store_true", help="print each example's ledger, events and log lines")
     options = parser.parse_args()
-    options.strict = "none" if options.format < 5 else "all" if options.as_before else options.strict
     chosen = {*options.languages, *(("threads", "asyncio") if "python" in options.languages else ())}
     options.languages = [runtime for runtime in RUNTIMES if runtime in chosen]
     return options
@@ -143,10 +113,10 @@ def parsed() -> argparse.Namespace:
 def main() -> int:
     options, began = parsed(), time.monotonic()
     counts: Counter[str] = Counter()
+    program = os.environ.get("JOBBOARD") or ROOT / ".build/debug/jobboard"
     # Batches spend much of their time waiting.
-    with start_cluster(options.format) as cluster, ThreadPoolExecutor(8) as pool:
-        supported = [(setting.supported(cluster), seeds) for setting, seeds in batches(options)]
-        work = [(setting, programs_for(cluster, setting, seeds)) for setting, seeds in supported]
+    with Cluster(program, election_timeout_ms=3000).start() as cluster, ThreadPoolExecutor(8) as pool:
+        work = [(setting, programs_for(cluster, setting, seeds)) for setting, seeds in batches(options)]
         for setting, programs in work:
             counts[row_of(setting)] += len(programs)
         failures = [each for found in pool.map(lambda batch: failures_of(cluster, *batch), work) for each in found]

@@ -9,7 +9,6 @@ from Conformance.programs.plan import Plan
 @dataclass
 class Record:
     plan: Plan
-    format: int = 5
     #: The workers' lines and the harness's notes. Each worker's lines are in order, and a note follows the lines that caused it.
     ledger: list[Json] = field(default_factory=list)
     #: The board's events for its jobs, in order.

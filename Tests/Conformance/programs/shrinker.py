@@ -7,7 +7,7 @@ from Conformance.programs.generator import Block, Json
 
 _MAX_CANDIDATES = 60
 #: A program is as valid without these.
-_OPTIONAL = ("hook", "after", "copies", "shuffle", "group", "fails", "slow_hook", "setback")
+_OPTIONAL = ("hook", "after", "copies", "shuffle", "group", "slow_hook", "setback")
 
 
 def size(program: Json) -> int:

@@ -1,4 +1,4 @@
-"""Writes a record line by line, for the tests of the judges."""
+"""Writes a record line by line, for the tests of the judge."""
 
 from datetime import UTC, datetime, timedelta
 
@@ -8,10 +8,13 @@ from Conformance.programs.record import Record
 
 
 class Story:
-    """Writes the record of the program "p". A job's id is its label, and a line belongs to the latest claim."""
+    """Writes the record of the program "p". A job's id is its label, and a line belongs to the latest claim.
 
-    def __init__(self, *body, format=5, **keys):
-        self.record = Record(Plan({"body": list(body), **keys}, "p"), format)
+    The worker "w" has the old code, "new" the new code, and "again" the old code after the rollback.
+    """
+
+    def __init__(self, *body, **keys):
+        self.record = Record(Plan({"body": list(body), **keys}, "p"), generations={"w": 0, "new": 1, "again": 2})
         self.seconds = 0
         self.claim()
 
@@ -59,6 +62,21 @@ class Story:
         self.record.killed.add("w")
         return self
 
+    def note(self, event, **keys):
+        self.record.ledger.append({"event": event, **keys})
+        return self
+
+    def tried(self, times=1):
+        for _ in range(times):
+            self.line("tried")
+        return self
+
+    def deploy(self):
+        return self.event("SUSPENDED").claim(worker="new").line("began", "p")
+
+    def roll_back(self, held=("p",)):
+        return self.event("ABANDONED").note("rolled_back", unfinished=["p"], held=held).claim(worker="again")
+
     @property
     def verdict(self):
-        return {violation[:2] for violation in judge(self.record)}
+        return {f"{violation.title} {violation.kind}" for violation in judge(self.record)}

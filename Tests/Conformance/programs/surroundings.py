@@ -1,11 +1,13 @@
-"""What happens to one program from outside: signals, the opening of gates, cancels, restores and purges."""
+"""What happens to one program from outside: a first failure, signals, the opening of gates, cancels, restores and purges."""
 
 import itertools
 import time
+from collections import Counter
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any
 
-from Conformance.board import Board, Refusal, new_uuid
+from Conformance.board import Board, Refusal, new_uuid, wait_for
 from Conformance.programs.generator import Json
 from Conformance.programs.record import Record
 
@@ -15,6 +17,12 @@ _HELD_AFTER_CANCEL = 8
 _MAX_SECONDS_HELD = 2
 #: Even one round can. After this, a step has too little of that minute left.
 _SECONDS_TOO_LATE = 50
+#: Rounds of the harness for which a slow step or compensation is held.
+_SLOW = 8
+#: Rounds for which gates wait for each other. In threads, a branch may not begin until the job wakes.
+_ROUNDS_TO_GATHER = 40
+#: More than a flaky step can fail in all workers together.
+MAX_FAILURES = 13
 
 
 class Surroundings:
@@ -32,13 +40,25 @@ class Surroundings:
         self._done: set[str] = set()
         self._rounds_since_cancel, self._cancelled_at = 0, 0.0
         self._held_at_cancel: list[tuple[Json, Callable[[bool], object]]] = []
+        self._together = [place for place in self._plan.places.values() if "together" in place.given]
+        #: For how many rounds each slow gate has been held.
+        self._ages: Counter[tuple[str, int]] = Counter()
+        self._rounds_gathering, self._is_counting = 0, False
+
+    @property
+    def needs_calm(self) -> bool:
+        """Whether it has gates that must not be opened for a worker that is stopping."""
+        return bool(self._together) or any("cancel" in place.given for place in self._plan.places.values())
 
     def job(self) -> Json:
         hook = {"name": "compensate", "details": {"at": self._hook_label}}
         job = {"uuid": self.root, "name": "program", "details": self._plan.details}
+        job |= {"tags": [self._plan.label], "max_failures": MAX_FAILURES}
         return job | ({"on_trash": hook} if self._plan.program.get("hook") else {})
 
     def begin(self) -> None:
+        if self._plan.program.get("setback"):
+            self._board.act(self.root, "abandon", failure="as planned")
         for place in self._plan.places.values():
             if place.given.get("send") == "early" and place.job == self._plan.label:
                 self._served.add(place.given["at"])
@@ -60,14 +80,35 @@ class Surroundings:
         self.record.events.append(event)
         if event["event"] == "RESTORED":
             self._done.add(f"restored {event['uuid']}")
+        if event["event"] == "CONSUMED" and self._plan.program.get("setback"):
+            # A forgetful board may not have it any more.
+            with suppress(Refusal):
+                job = self._board.get(event["uuid"])
+                limits = {"max_run": job.get("max_run_ms"), "max_failures": job.get("max_failures")}
+                limits["is_default"] = job.get("max_failures_is_default")
+                self._note("limits", at=self.record.labels[job["uuid"]], failures=job["failures"], **limits)
+
+    def see_stop(self) -> None:
+        """The workers have had their signal, and the gates will now be opened."""
+        for line, _ in self.gates:
+            if "stop" in self._given(line):
+                self._note("held_at_stop", at=line["at"], fence=line["fence"])
+
+    def see_rollback(self, unfinished: list[Json]) -> None:
+        labels = [(job["details"]["at"], job) for job in unfinished]
+        self._note("rolled_back", unfinished=[at for at, _ in labels], held=[at for at, job in labels if "held" in job])
 
     @property
     def is_busy(self) -> bool:
         """Whether `act` will do more without any news."""
-        return "cancel" in self._done and self._rounds_since_cancel <= _HELD_AFTER_CANCEL
+        return self._is_counting or ("cancel" in self._done and self._rounds_since_cancel <= _HELD_AFTER_CANCEL)
 
     def act(self, *, is_changed: bool) -> None:
         """Nothing is cancelled before the change of workers, since a killed worker delays a compensation by a minute."""
+        together = [line for line, _ in self.gates if "together" in self._given(line)]
+        if together and is_changed and "apart" not in self._done:
+            self._gather(len(together))
+        self._ages.update((line["at"], line["fence"]) for line, _ in self.gates if self._is_aging(line))
         if "cancel" in self._done:
             is_late = time.monotonic() - self._cancelled_at > _MAX_SECONDS_HELD
             self._rounds_since_cancel += _HELD_AFTER_CANCEL if is_late and self._rounds_since_cancel else 1
@@ -84,6 +125,14 @@ class Surroundings:
                 self._unsent.append((when, uuid, wait))
         for gate in [gate for gate in self.gates if self._may_pass(gate[0])]:
             self._open(gate)
+        self._is_counting = any(self._is_aging(line) or (is_changed and line in together) for line, _ in self.gates)
+
+    def _gather(self, held: int) -> None:
+        self._rounds_gathering += 1
+        if held == len(self._together):
+            self._note("gathered")
+        if held == len(self._together) or self._rounds_gathering > _ROUNDS_TO_GATHER:
+            self._done.add("apart")
 
     def open_gates(self) -> None:
         for gate in list(self.gates):
@@ -108,9 +157,18 @@ class Surroundings:
         place = self._plan.places.get(line["at"])
         return place.given if place else {}
 
+    def _is_aging(self, line: Json) -> bool:
+        return line["at"] in self._plan.hooks or ("slow" in self._given(line) and "apart" in self._done)
+
     def _may_pass(self, line: Json) -> bool:
         given = self._given(line)
-        if given["do"] != "step" or self._rounds_since_cancel > _HELD_AFTER_CANCEL:
+        if self._is_aging(line):
+            return self._ages[line["at"], line["fence"]] > _SLOW
+        if "together" in given:
+            return "apart" in self._done
+        if "stop" in given:
+            return "changed" in self._done
+        if given["do"] != "step" or "broken" in given or self._rounds_since_cancel > _HELD_AFTER_CANCEL:
             return True
         if "until" in given:
             return bool(self.record.lines("saw", given["until"]))
@@ -176,11 +234,22 @@ class Surroundings:
         self._done.add("after")
 
     def _may_restore(self) -> bool:
-        return True
+        """A child that is still running could fail after the restore."""
+        jobs = [self.record.history(place.job, "CLAIMED", "TRASHED", "CONSUMED") for place in self._together]
+        return all(events[-1]["event"] != "CLAIMED" for events in jobs if events)
 
     def _restore(self) -> None:
-        action, body = ("restore-steps", {"keep_steps": True}) if self._plan.program.get("hook") else ("restore", {})
-        self._board.ask(f"jobs/{self.root}/{action}", body)
+        if not self._plan.program.get("hook"):
+            is_bulk = self._plan.program["after"] == "bulk restore"
+            is_accepted = self._restore_in_bulk() if is_bulk else self._is_accepted(self.root, "restore")
+            self._note("accepted" if is_accepted else "refused")
+            if is_accepted:
+                return
+        self._board.ask(f"jobs/{self.root}/restore-steps", {"keep_steps": True})
+
+    def _restore_in_bulk(self) -> bool:
+        path = f"/v1/bulk/{self._board.ask('bulk', {'action': 'restore', 'filter': f'tag={self._plan.label}'})['id']}"
+        return bool(wait_for(lambda: (found := self._board.ask(path))["state"] == "DONE" and found, "a bulk restore")["changed"])
 
     def _has_restored_child(self) -> bool:
         """Restores the child that has failed last. Returns whether that has ended, or there is none."""

@@ -17,19 +17,16 @@ def name_of(setting):
 
 
 @pytest.mark.parametrize("setting", SETTINGS, ids=name_of)
-def test_generated_programs_keep_the_laws(node, setting):
+def test_generated_programs_keep_the_laws_and_the_rules(node, setting):
     check(node, setting, first=1 + 30 * SETTINGS.index(setting))
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("is_stopped", [False, True], ids=["killed", "stopped"])
 @pytest.mark.parametrize("setting", SETTINGS, ids=name_of)
-def test_strict_programs_keep_the_laws_and_the_rules(node, setting, is_stopped):
-    check(node, replace(setting, is_strict=True, is_stopped=is_stopped), first=1 + 60 * SETTINGS.index(setting) + 30 * is_stopped)
+def test_generated_programs_keep_them_on_workers_that_are_stopped(node, setting):
+    check(node, replace(setting, is_stopped=True), first=1001 + 30 * SETTINGS.index(setting))
 
 
 def check(node, setting, first):
-    if setting.supported(node) != setting:
-        pytest.skip("an interpreter doesn't know strict")
     failures = failures_of(node, setting, programs_for(node, setting, range(first, first + 30)))
     assert not failures, "\n".join([*map(described, failures[1:10]), described(failures[0], is_full=True)])

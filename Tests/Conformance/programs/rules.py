@@ -1,69 +1,29 @@
-"""Checks the record of a strict program against the laws, with fewer excuses, and against the nine rules in README.md."""
+"""Checks the record of a program against the rules in README.md."""
 
 from collections import Counter
 
-from Conformance.programs.generator import Json
-from Conformance.programs.judge import Judge, Violation, Violations, is_error
+from Conformance.programs.evidence import Evidence, Violation, Violations, is_error
+from Conformance.programs.generator import CHAIN, Json
 from Conformance.programs.plan import Place
-from Conformance.programs.record import Record
 from Conformance.programs.runs import Run
-from Conformance.programs.strict_generator import CHAIN
-from Conformance.programs.strict_surroundings import MAX_FAILURES
+from Conformance.programs.surroundings import MAX_FAILURES
 
 #: The workers at the start, and those with the new code.
 _OLD, _NEW = 0, 1
-
-
-def judge_strict(record: Record) -> list[Violation]:
-    it = _StrictJudge(record)
-    rules = it.errors, it.attempts, it.failures, it.holds, it.changes, it.stops, it.guesses, it.posts, it.limits, it.restores
-    return it.violations(*rules, it.retries, it.late_results)
 
 
 def _rule(number: int, kind: str, text: str) -> Violation:
     return Violation(number, kind, text, is_rule=True)
 
 
-class _StrictJudge(Judge):
-    def instructions(self, *keys: str) -> list[tuple[str, Json]]:
-        return [(at, place.given) for at, place in self.places.items() if any(key in place.given for key in keys)]
-
-    def below(self, prefix: str, *events: str) -> list[Json]:
-        return [line for line in self.record.ledger if line["event"] in events and line["at"].startswith(prefix)]
+class Rules(Evidence):
+    def violations(self) -> Violations:
+        checks = self.errors, self.attempts, self.failures, self.holds, self.changes, self.stops, self.plain_posts, self.posts
+        for check in (*checks, self.limits, self.restores, self.retries, self.late_results):
+            yield from check()
 
     def generation(self, line: Json) -> int | None:
         return self.record.generations.get(self.runs.of(line).worker)
-
-    # The laws
-
-    def is_excused(self, effect: Json) -> bool:
-        run = self.runs.of(effect)
-        is_beyond_bound = self.has_waited_out_bound() or bool(self.record.lines("held_too_long", effect["at"]))
-        return run.is_cut_off or (run.is_cancelled and is_beyond_bound)
-
-    def is_possible(self, given: Json, value: str) -> bool:
-        errors = tuple(f"kept:{key} {given['at']}@" for key in ("flaky", "broken") if key in given)
-        return value.startswith(errors) or super().is_possible(given, value)
-
-    def is_failure(self, line: Json) -> bool:
-        return is_error(line["value"]) or super().is_failure(line)
-
-    def was_handled(self, failure: Json) -> bool:
-        """Whether a step has surely begun after it."""
-        later = self.below(f"{failure['at']}.", "effect", "saw")
-        blocks = (f"{failure['at']}.catch.", f"{failure['at']}.s")
-        return any(line["at"].startswith(blocks) and not self.is_after_restore(line) for line in later)
-
-    def may_be_handled(self, place: Place) -> bool:
-        """Another branch may begin a step, unless all were known to be running."""
-        is_in_branch = any(self.places[at].given["do"] == "parallel" for at in place.within)
-        return "catch" in place.given or bool(place.member_of) or (is_in_branch and not self.record.lines("gathered"))
-
-    def should_be_reopened(self, place: Place, line: Json) -> bool:
-        # Rule 8 says more.
-        return False
-
-    # The rules
 
     def errors(self) -> Violations:
         for at, given in self.instructions("flaky", "broken"):
@@ -84,7 +44,7 @@ class _StrictJudge(Judge):
                 yield _rule(2, "attempts", f"the step {at} was tried {most} times instead of {given['attempts']}")
 
     def failures(self) -> Violations:
-        """No strict program has an error outside its steps."""
+        """No program has an error outside its steps."""
         for position, run in self.runs.ended_by.items():
             if run.ending and run.ending["event"] == "FAILED" and run.worker in self.record.generations:
                 text = f"{self.record.labels[run.ending['uuid']]} failed at {position}: {run.ending['failure'].strip()[-150:]!r}"
@@ -152,17 +112,16 @@ class _StrictJudge(Judge):
             if sum(line["fence"] == note["fence"] for line in self.below(f"{block}.", "effect")) > CHAIN:
                 yield _rule(4, "went on", f"a stopping worker began all {CHAIN} steps after {note['at']}")
 
-    def guesses(self) -> Violations:
-        for line in self.record.logs:
-            if "ambiguous" in line:
-                yield _rule(5, "guess", f"a worker has guessed: {line[-150:]}")
-                return
+    def plain_posts(self) -> Violations:
+        for at, _ in self.instructions("after_post"):
+            if self.record.lines("effect", at) or self.record.lines("saw", at):
+                yield _rule(5, "went on", f"{at} was taken, although each run would post again before it")
 
     def posts(self) -> Violations:
         excused = sum(run.is_cut_off or run.is_cancelled for run in self.runs.ended_by.values())
         for at, given in self.instructions("job"):
             jobs = {line["uuid"] for line in self.record.lines("began", f"{at}.j")}
-            if given["do"] == "post" and len(jobs) > 1 + excused:
+            if given["do"] == "post" and "plain" not in given and len(jobs) > 1 + excused:
                 yield _rule(6, "posts", f"{at} has posted {len(jobs)} jobs")
 
     def limits(self) -> Violations:
@@ -186,6 +145,11 @@ class _StrictJudge(Judge):
             shipped = [line for line in self.seen.get(at, ()) if not is_error(line["value"]) and self.is_after_restore(line)]
             if shipped and any(self.was_handled(line) for line in lines if line["at"] == at):
                 yield _rule(8, "both", f"{at} was repeated by a restore, although its failure had been handled")
+
+    def may_be_handled(self, place: Place) -> bool:
+        """Another branch may begin a step, unless all were known to be running."""
+        is_in_branch = any(self.places[at].given["do"] == "parallel" for at in place.within)
+        return "catch" in place.given or bool(place.member_of) or (is_in_branch and not self.record.lines("gathered"))
 
     def is_still_failing(self, line: Json) -> bool:
         place, run = self.places[line["at"]], self.runs.of(line)

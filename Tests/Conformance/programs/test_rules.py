@@ -1,51 +1,13 @@
-"""Each of the strict judge's checks can fail, and accepts the nearest history that keeps the rules."""
+"""Each check of a rule can fail, and accepts the nearest history that keeps the rules."""
 
 import pytest
-from Conformance.programs.generator import DAY_MS, call, parallel, reject, sleep, step, wait
-from Conformance.programs.plan import Plan
+from Conformance.programs.generator import CHAIN, DAY_MS, call, parallel, post, reject, sleep, step, wait
 from Conformance.programs.story import Story
-from Conformance.programs.strict_generator import CHAIN, generate_strict
-from Conformance.programs.strict_judge import judge_strict
-
-
-class StrictStory(Story):
-    """The worker "w" has the old code, "new" the new code, and "again" the old code after the rollback."""
-
-    def __init__(self, *body, **keys):
-        super().__init__(*body, **keys)
-        self.record.generations = {"w": 0, "new": 1, "again": 2}
-
-    def note(self, event, **keys):
-        self.record.ledger.append({"event": event, **keys})
-        return self
-
-    def tried(self, times=1):
-        for _ in range(times):
-            self.line("tried")
-        return self
-
-    def deploy(self):
-        return self.event("SUSPENDED").claim(worker="new").line("began", "p")
-
-    def roll_back(self, held=("p",)):
-        return self.event("ABANDONED").note("rolled_back", unfinished=["p"], held=held).claim(worker="again")
-
-    @property
-    def verdict(self):
-        return {f"{violation.title} {violation.kind}" for violation in judge_strict(self.record)}
-
-
-def test_a_cancel_excuses_no_step_but_a_kill_does():
-    def story():
-        return StrictStory(step()).cancel().line("effect").restore().did()
-
-    assert story().kill().verdict == set()
-    assert story().verdict == {"law 5 repeated"}
 
 
 def test_an_order_is_not_both_shipped_and_refunded():
     def story():
-        return StrictStory(step(flaky=1, catch=[step()], rethrow=True)).tried()
+        return Story(step(flaky=1, catch=[step()], rethrow=True)).tried()
 
     assert story().resume().did().verdict == set()
     assert story().did("p.0.catch.0").resume().did().verdict == {"rule 1 both"}
@@ -53,32 +15,32 @@ def test_an_order_is_not_both_shipped_and_refunded():
 
 @pytest.mark.parametrize(("times", "verdict"), [(1, {"rule 1 early error"}), (2, set()), (3, {"rule 2 attempts"})])
 def test_the_handler_gets_the_error_of_the_last_attempt(times, verdict):
-    assert StrictStory(step(flaky=9, attempts=2, catch=[])).tried(times).saw("kept:flaky p.0@0").verdict == verdict
+    assert Story(step(flaky=9, attempts=2, catch=[])).tried(times).saw("kept:flaky p.0@0").verdict == verdict
 
 
 def test_attempts_start_again_after_a_restore_and_a_kill_may_lose_one():
     def story():
-        return StrictStory(step(broken=True, attempts=1)).tried()
+        return Story(step(broken=True, attempts=1)).tried()
 
     assert story().saw("kept:broken p.0@0").event("TRASHED").restore().tried().verdict == set()
     assert story().event("ABANDONED").claim(worker="new").tried().kill().verdict == set()
     assert story().event("ABANDONED").claim(worker="new").tried().verdict == {"rule 2 attempts"}
 
 
-def test_no_strict_job_fails():
+def test_no_job_fails():
     def failed(story):
         return story.event("FAILED", failure="boom").verdict
 
-    assert failed(StrictStory(step(broken=True, attempts=1)).tried().saw("kept:broken p.0@0")) == {"rule 1 failure"}
-    assert failed(StrictStory(step(flaky=1)).tried()) == {"rule 2 failure"}
-    assert failed(StrictStory(sleep(1, was=step())).deploy()) == {"rule 3 failure"}
-    assert failed(StrictStory(step())) == {"rule 4 failure"}
-    assert failed(StrictStory(step()).claim(worker="judge")) == set()
+    assert failed(Story(step(broken=True, attempts=1)).tried().saw("kept:broken p.0@0")) == {"rule 1 failure"}
+    assert failed(Story(step(flaky=1)).tried()) == {"rule 2 failure"}
+    assert failed(Story(sleep(1, was=step())).deploy()) == {"rule 3 failure"}
+    assert failed(Story(step())) == {"rule 4 failure"}
+    assert failed(Story(step()).claim(worker="judge")) == set()
 
 
 def test_code_that_does_not_fit_holds_the_job():
     def story():
-        return StrictStory(step(was=sleep(1)), step()).line("asked", "p.0.was").deploy()
+        return Story(step(was=sleep(1)), step()).line("asked", "p.0.was").deploy()
 
     assert story().roll_back().saw("slept", "p.0.was").did("p.1").verdict == set()
     assert story().verdict == story().roll_back(held=[]).verdict == {"rule 3 not held"}
@@ -87,16 +49,16 @@ def test_code_that_does_not_fit_holds_the_job():
 
 
 def test_code_that_fits_holds_no_job():
-    assert StrictStory(step(was=sleep(1))).deploy().did().verdict == set()
-    assert StrictStory(step(was=sleep(1))).deploy().roll_back().verdict == {"rule 3 held"}
-    assert StrictStory(step()).deploy().roll_back().verdict == {"rule 3 held"}
+    assert Story(step(was=sleep(1))).deploy().did().verdict == set()
+    assert Story(step(was=sleep(1))).deploy().roll_back().verdict == {"rule 3 held"}
+    assert Story(step()).deploy().roll_back().verdict == {"rule 3 held"}
 
 
 def test_a_changed_race_holds_only_the_jobs_that_have_not_passed_it():
     def story():
         waits = [wait("asked", signal="a"), sleep(DAY_MS), sleep(0)]
         race = {"do": "first", "waits": waits, "sides": [[step()]] * 3, "old": [0, 1], "new": [2, 0, 1]}
-        return StrictStory(race).line("asked", "p.0.was")
+        return Story(race).line("asked", "p.0.was")
 
     def passed():
         return story().saw("a/0", "p.0.w.0").saw("0", "p.0.was").did("p.0.s0.0").deploy()
@@ -108,19 +70,24 @@ def test_a_changed_race_holds_only_the_jobs_that_have_not_passed_it():
 
 @pytest.mark.parametrize(("steps", "verdict"), [(1, set()), (1 + CHAIN, {"rule 4 went on"})])
 def test_a_stopping_worker_does_not_go_on(steps, verdict):
-    story = StrictStory(*[step()] * (1 + CHAIN)).note("held_at_stop", at="p.0", fence=0)
+    story = Story(*[step()] * (1 + CHAIN)).note("held_at_stop", at="p.0", fence=0)
     for index in range(1 + CHAIN):
         (story.event("ABANDONED").claim(worker="new") if index == steps else story).did(f"p.{index}")
     assert story.verdict == verdict
 
 
-def test_no_worker_guesses():
-    assert StrictStory(step()).warn("ambiguous").verdict == {"rule 5 guess"}
+def test_a_step_after_a_plain_post_trashes_the_job():
+    def story():
+        return Story(post(plain=True), step(after_post=True)).line("effect").event("ABANDONED").claim().line("effect")
+
+    assert story().event("TRASHED").verdict == set()
+    assert story().did("p.1").verdict == {"rule 5 went on"}
+    assert Story(post(plain=True)).line("effect").event("TRASHED").verdict == {"law 1 trashed"}
 
 
 def test_a_post_is_made_once():
     def story(ending):
-        return StrictStory({"do": "post"}).event(ending).claim("one").line("began", "p.0.j")
+        return Story(post()).event(ending).claim("one").line("began", "p.0.j")
 
     assert story("SUSPENDED").verdict == story("ABANDONED").kill().claim("two").line("began", "p.0.j").verdict == set()
     assert story("SUSPENDED").claim("two").line("began", "p.0.j").verdict == {"rule 6 posts"}
@@ -128,7 +95,7 @@ def test_a_post_is_made_once():
 
 def test_limits_follow_the_code():
     def verdict(event, failures=0, max_run=None):
-        return StrictStory().event(event).note("limits", at="p", failures=failures, max_run=max_run).verdict
+        return Story().event(event).note("limits", at="p", failures=failures, max_run=max_run).verdict
 
     assert verdict("CONTINUED") == verdict("SUSPENDED", failures=1) == set()
     assert verdict("CONTINUED", failures=1) == {"rule 7 counts"}
@@ -138,7 +105,7 @@ def test_limits_follow_the_code():
 def test_a_restore_does_not_ship_a_refunded_order():
     def story():
         order = step(broken=True, attempts=1, catch=[step()], rethrow=True)
-        return StrictStory(order).tried().saw("kept:broken p.0@0").did("p.0.catch.0").event("TRASHED")
+        return Story(order).tried().saw("kept:broken p.0@0").did("p.0.catch.0").event("TRASHED")
 
     assert story().note("refused").restore().saw("kept:broken p.0@0").event("TRASHED").verdict == set()
     assert story().note("accepted").verdict == {"rule 8 not refused"}
@@ -147,7 +114,7 @@ def test_a_restore_does_not_ship_a_refunded_order():
 
 def test_one_restore_reopens_all_that_failed_side_by_side():
     def story():
-        return StrictStory(parallel(*[[call(reject(once=True))]] * 2)).saw("failed", "p.0.b0.0").event("TRASHED")
+        return Story(parallel(*[[call(reject(once=True))]] * 2)).saw("failed", "p.0.b0.0").event("TRASHED")
 
     def restored():
         return story().note("gathered").note("accepted").restore().saw("p.0.b0.0.j", "p.0.b0.0")
@@ -159,7 +126,7 @@ def test_one_restore_reopens_all_that_failed_side_by_side():
 
 def test_a_child_is_compensated_before_its_next_try():
     def story():
-        retried = StrictStory(call(reject(), hook=True, catch=[call()])).event("SUSPENDED")
+        retried = Story(call(reject(), hook=True, catch=[call()])).event("SUSPENDED")
         return retried.claim("p.0.j").line("rejected", "p.0.j.0").event("TRASHED", "p.0.j")
 
     def compensated(story):
@@ -172,7 +139,7 @@ def test_a_child_is_compensated_before_its_next_try():
 
 @pytest.mark.parametrize(("fence", "verdict"), [(2, set()), (1, {"law 5 skipped"})])
 def test_a_compensated_child_starts_afresh(fence, verdict):
-    story = StrictStory(call(step(), reject(), hook=True)).event("SUSPENDED").claim("p.0.j").did("p.0.j.0")
+    story = Story(call(step(), reject(), hook=True)).event("SUSPENDED").claim("p.0.j").did("p.0.j.0")
     story.line("rejected", "p.0.j.1").event("TRASHED", "p.0.j")
     story.claim("p.0.hook").line("compensated", "p.0.hook").event("CONSUMED", "p.0.hook").event("RESTORED", "p.0.j")
     assert story.claim("p.0.j").line("effect", "p.0.j.0").saw(f"p.0.j.0@{fence}", "p.0.j.0").verdict == verdict
@@ -180,19 +147,11 @@ def test_a_compensated_child_starts_afresh(fence, verdict):
 
 @pytest.mark.parametrize(("state", "verdict"), [("done", set()), ("failed", {"rule 9 late result"})])
 def test_a_compensation_sees_a_child_that_finished_despite_the_cancel(state, verdict):
-    story = StrictStory(call(step(hold=True, cancel=True)), hook=True).event("SUSPENDED").claim("p.0.j").cancel()
+    story = Story(call(step(hold=True, cancel=True)), hook=True).event("SUSPENDED").claim("p.0.j").cancel()
     story.event("TRASHED", "p.0.j", failure="cancelled").line("effect", "p.0.j.0")
     assert story.compensate("p.0").line("undoes", "p.hook", f"p.0={state}").verdict == verdict
 
 
 def test_a_compensation_may_see_the_error_of_a_step_that_succeeds_after_a_restore():
-    story = StrictStory(step(broken=True, attempts=1), hook=True).tried().saw("kept:broken p.0@0").event("TRASHED")
+    story = Story(step(broken=True, attempts=1), hook=True).tried().saw("kept:broken p.0@0").event("TRASHED")
     assert story.compensate("p.0").restore().did().verdict == set()
-
-
-def test_strict_programs_have_all_their_keys_and_none_that_needs_a_guess():
-    features = frozenset({"format 5", "first", "continue", "version", "remedy", "identical waits", "rollback", "stop"})
-    plans = [Plan(generate_strict(seed, features), "p") for seed in range(300)]
-    keys = {key for plan in plans for place in plan.places.values() for key in place.given}
-    assert keys >= {"flaky", "broken", "rethrow", "was", "renamed", "old", "stop", "slow_hook", "together"}
-    assert not keys & {"fails", "keep", "remedy", "identical"}
