@@ -1,6 +1,6 @@
 import { App, Reject } from "jobboard";
 
-export const app = new App({ board: "shop", strict: true });
+export const app = new App({ board: "shop" });
 
 export interface Order {
   id: string;

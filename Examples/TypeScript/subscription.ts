@@ -1,6 +1,6 @@
 import { App, JobboardError, Wait } from "jobboard";
 
-export const app = new App({ board: "billing", strict: true });
+export const app = new App({ board: "billing" });
 
 export class CardDeclined extends Error {}
 

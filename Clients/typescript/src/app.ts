@@ -24,7 +24,7 @@ import type {
   WorkOptions,
 } from "./options.js";
 import { post, postAll } from "./posting.js";
-import { type Rules, rulesOf } from "./rules.js";
+import { checkRules, type Rules, rulesOf } from "./rules.js";
 import type { Handler, Middleware } from "./run.js";
 import type { StandardSchema } from "./schema.js";
 import { Task } from "./task.js";
@@ -55,6 +55,7 @@ export class App {
   /** Makes an app without tasks. Its files and the environment are first read at its first call. */
   constructor(options: AppOptions = {}) {
     checkKeys(options, ["url", "board", "timeout", "tlsCa", "tokenFile", "token", "logger", "traceparent", "strict"]);
+    checkRules(options);
     // Not enumerable, so that logging an app doesn't show its token.
     this.options = { ...options };
     Object.defineProperty(this, "options", { enumerable: false });
@@ -113,8 +114,8 @@ export class App {
   task(name: string, second: Definition | Rules["handler"] = {}, third?: Rules["handler"]): Task<never> {
     if (typeof second === "function" && third !== undefined) throw invalid("a task's options come before its handler");
     const [options, handler]: [Definition, Rules["handler"]] = typeof second === "function" ? [{}, second] : [second, third];
-    const rules = rulesOf(options, handler, this.options.strict);
-    const task = new Task(this, name, options, rules);
+    const rules = rulesOf(options, handler);
+    const task = new Task(this, name, options);
     if (handler && this.tasks.has(name)) throw invalid(`the task ${shown(name)} is defined twice`);
     if (handler) this.tasks.set(name, rules);
     return task;
@@ -133,7 +134,7 @@ export class App {
   }
 
   /**
-   * Replays the unfinished jobs of its strict tasks, and returns those that this code would hold, or for which it throws
+   * Replays the unfinished jobs of its tasks, and returns those that this code would hold, or for which it throws
    * before the end of their recorded steps. It needs only the role `read`.
    * No step's function runs and the library writes nothing, but the code between steps does run.
    */

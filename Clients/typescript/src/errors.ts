@@ -3,7 +3,7 @@ import { type Duration, toMilliseconds } from "./values/durations.js";
 
 export { type ErrorCode, JobboardError, type Outcome } from "./values/error.js";
 
-/** Throw it in a handler to run the job again. In a strict task's step, it sets the delay before the next attempt. */
+/** Throw it in a handler to run the job again. In a step, it sets the delay before the next attempt. */
 export class Retry extends Error {
   override readonly name = "Retry";
   /** How long the job waits, in milliseconds. */
@@ -19,7 +19,7 @@ export class Retry extends Error {
   }
 }
 
-/** Throw it in a handler, with a reason, to move the job to the trash. In a strict task's step, it ends the attempts. */
+/** Throw it in a handler, with a reason, to move the job to the trash. In a step, it ends the attempts. */
 export class Reject extends Error {
   override readonly name = "Reject";
 }

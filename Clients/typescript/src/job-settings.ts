@@ -1,4 +1,3 @@
-import { MARK, MARK_KEY } from "./guesses/index.js";
 import type { Book } from "./models.js";
 import { type JobFields, type JobSettings, NewJob } from "./new-job.js";
 import type { JobOptions } from "./options.js";
@@ -84,11 +83,9 @@ export class Settings implements JobSettings {
       const field = FIELDS[option as keyof JobOptions];
       if (field && value !== undefined) this.fields[field[0]] = value === null ? null : field[1](value as never, option);
     }
-    if (options.maxFailures !== undefined) this.fields[MARK_KEY] = undefined;
-    const { board: _board, uuid: _uuid, traceparent: _trace, on_trash: _hook, [MARK_KEY]: mark, ...plain } = this.fields;
+    if (options.maxFailures !== undefined) this.fields.max_failures_is_default = undefined;
+    const { board: _board, uuid: _uuid, traceparent: _trace, on_trash: _hook, ...plain } = this.fields;
     for (const key in plain) plain[key] ??= undefined;
-    // Only nodes that know the key can serve a strict task, so it never has to be taken out again.
-    if (mark === "always") plain[MARK_KEY] = true;
-    this.text = `"name":${JSON.stringify(name)}${members(plain)}${mark === "if known" ? MARK : ""}`;
+    this.text = `"name":${JSON.stringify(name)}${members(plain)}`;
   }
 }

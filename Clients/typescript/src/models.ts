@@ -70,9 +70,9 @@ export interface Step {
   unhandled?: boolean;
   /** It ended after its run was cancelled. The next run repeats it. */
   late?: boolean;
-  /** A strict job has begun another step after it got this one's error. */
+  /** The job has begun another step after it got this one's error. */
   handled?: boolean;
-  /** How long its function ran, if a strict run has recorded it. */
+  /** How long its function ran, if its worker has recorded that. */
   durationMs?: number;
   /** In the sleep after a failed attempt: the step that has failed. `value` is the error. */
   attemptOf?: string;
@@ -145,11 +145,11 @@ export interface Job<Result = unknown> {
   owner?: string;
   /** Increases with every claim. */
   fence?: number;
-  /** When the current claim began. Needs format 6. */
+  /** When the current claim began. */
   claimedOn?: Date;
   /** The session that owns the claim, which then has no lease. */
   session?: number;
-  /** While it is claimed: 2 if its worker and the cluster know `first`, and 3 if they know `strict`. */
+  /** While it is claimed: the version of the rules for steps that its worker knows. This library's is 3. */
   stepsVersion?: number;
   /** The lease of claims that name none. */
   leaseMs?: number;
@@ -219,9 +219,9 @@ export interface Job<Result = unknown> {
   signals?: { name: string; value: unknown; sentOn: Date }[];
   /** How many signals were still in its inbox when it became complete. */
   lostSignals?: number;
-  /** `begun` if strict runs have recorded its steps, and `required` if only those can go on with it. */
+  /** `begun` if all its runs have recorded their errors, and `required` if only a worker that does can go on with it. */
   strict?: "begun" | "required";
-  /** Why a strict worker couldn't go on with it, and how often in a row. It is offered again later. */
+  /** Why a worker couldn't go on with it, and how often in a row. It is offered again later. */
   held?: { reason: string; since: Date; count: number };
   /** A lost part of the archive may have had a later run of the job, or its purge. */
   mayBeOutdated?: boolean;

@@ -27,7 +27,7 @@ export interface AppOptions {
   token?: string | undefined;
   /** Takes the library's messages. Default: standard error. */
   logger?: Logger | undefined;
-  /** Gives its tasks the rules of strict apps, which new programs should use. Needs format 6. Default: false. */
+  /** Has no effect. False is an error. */
   strict?: boolean | undefined;
   /** Supplies the current W3C trace context whenever a job is posted. */
   traceparent?: (() => string | undefined) | undefined;
@@ -67,7 +67,7 @@ export interface JobOptions {
   expiresAfter?: Duration | undefined;
   /** How long a claim lasts unless it is extended. It has no effect on this library's workers, which use sessions. */
   lease?: Duration | undefined;
-  /** A claim that lasts this long ends as a failure. Default: none, or without `strict` just over `timeout`. */
+  /** A claim that lasts this long ends as a failure. Default: none. */
   maxRun?: Duration | undefined;
   /** The job is trashed after this many failures; `null` for no limit. Default: 20 for a task, otherwise no limit. */
   maxFailures?: number | null | undefined;
@@ -103,29 +103,24 @@ export interface JobOptions {
 
 /** The options of a task. Its job options are defaults for its posts; the worker applies the others to every job of its name. */
 export interface TaskOptions extends JobOptions {
-  /** Whether the task follows the rules of strict apps. Default: the app's option. */
+  /** As in `AppOptions`. */
   strict?: boolean | undefined;
-  /**
-   * How long each step may take, and the code between two steps; without `strict`, the whole run. Then `run.signal` is aborted.
-   * Default: no limit.
-   */
+  /** How long each step may take, and the code between two steps. Then `run.signal` is aborted. Default: no limit. */
   timeout?: Duration | undefined;
   /**
    * The handler starts at most once. If it fails, or its outcome is unknown, the job is trashed. It can't wait, call or
-   * continue, and each step gets one attempt. Needs format 6. Default: false.
+   * continue, and each step gets one attempt. Default: false.
    */
   atMostOnce?: boolean | undefined;
   /** The delay after a failure: fixed, or doubling from `first` to `longest`. `TaskConfig` has further forms. */
   backoff?: Duration | { first: Duration; longest: Duration } | undefined;
-  /** Whether an error is worth a retry. If not, the job is trashed, or a strict task's step fails. Default: all are. */
+  /** Whether an error is worth a retry. If not, the job is trashed, or its step fails. Default: all are. */
   retryIf?: ((error: unknown) => boolean) | undefined;
   /**
    * What a later run gets from the schema. `fresh`: its own output. `stored`: the first run's whole output, even if the details
-   * no longer fit. Default: `fresh`; without `strict`, its own output with the first run's random values and default times.
+   * no longer fit. Default: `fresh`.
    */
   schemaOutput?: "fresh" | "stored" | undefined;
-  /** Details that don't fit wait an hour for other code even after a plain post, as with `strict`. Needs `maxFailures`. */
-  waitForNewerWorker?: boolean | undefined;
 }
 
 /** What `App.task` takes: the `TaskOptions`, with every form of `backoff`. */

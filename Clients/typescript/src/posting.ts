@@ -37,9 +37,9 @@ export async function postAll(
   jobs: readonly NewJob[],
   { signal, idempotencyKey }: RepeatOptions,
 ): Promise<JobHandle[]> {
-  announce("post");
   const [board, other] = new Set(jobs.map((job) => link.boardOf(job)));
   if (board === undefined) return [];
+  announce("post");
   if (other) throw invalid(`the jobs of one post must be on one board, not on ${board} and ${other}`);
   const trace = link.trace();
   if (jobs.some((job) => job.check)) await abortable(Promise.all(jobs.map((job) => job.check)), signal);

@@ -13,8 +13,7 @@ export interface FailureLog {
 }
 
 /** What a worker needs to know of a task. */
-export interface Rules extends Pick<TaskConfig, "schemaOutput" | "waitForNewerWorker" | "atMostOnce"> {
-  readonly strict: boolean;
+export interface Rules extends Pick<TaskConfig, "schemaOutput" | "atMostOnce"> {
   readonly handler: Handler<unknown, unknown> | undefined;
   readonly schema: StandardSchema | undefined;
   readonly board: string | undefined;
@@ -58,33 +57,28 @@ export function timeLimit(given: TaskConfig["timeout"]): number | undefined {
   return timeout;
 }
 
-export function rulesOf(options: Definition, handler: Rules["handler"], isAppStrict = false): Rules {
-  const { schema, retryIf, schemaOutput, waitForNewerWorker, atMostOnce, strict = isAppStrict } = options;
+/** An app or task can't choose other rules for its workflows. */
+export function checkRules({ strict = true }: { strict?: unknown }): void {
+  if (strict !== true)
+    throw invalid(`strict can't be ${shown(strict)}, since a step whose error isn't recorded may run twice; remove the option`);
+}
+
+export function rulesOf(options: Definition, handler: Rules["handler"]): Rules {
+  const { schema, retryIf, schemaOutput, atMostOnce } = options;
+  checkRules(options);
   const timeout = timeLimit(options.timeout);
   if (schema !== undefined && typeof schema?.["~standard"]?.validate !== "function") {
     throw invalid(`schema must be a Standard Schema; got ${shown(schema)}`);
   }
   if (schemaOutput !== undefined && schemaOutput !== "fresh" && schemaOutput !== "stored")
     throw invalid(`schemaOutput must be "fresh" or "stored"; got ${shown(schemaOutput)}`);
-  for (const [what, given] of Object.entries({ waitForNewerWorker, atMostOnce, strict })) {
-    if (given !== undefined && typeof given !== "boolean") throw invalid(`${what} must be true or false; got ${shown(given)}`);
-  }
+  if (atMostOnce !== undefined && typeof atMostOnce !== "boolean")
+    throw invalid(`atMostOnce must be true or false; got ${shown(atMostOnce)}`);
   for (const [what, given] of Object.entries({ "the handler": handler, retryIf })) {
     if (given !== undefined && typeof given !== "function") throw invalid(`${what} must be a function; got ${shown(given)}`);
   }
   if (atMostOnce && !handler) throw invalid("atMostOnce has no effect without the handler; set it in the worker's program");
   if (atMostOnce && (options.backoff !== undefined || retryIf))
     throw invalid(`a task with atMostOnce is never retried, so it can't have ${retryIf ? "retryIf" : "a backoff"}`);
-  return {
-    strict,
-    atMostOnce,
-    handler,
-    schema,
-    board: options.board,
-    timeout,
-    retryIf,
-    schemaOutput,
-    waitForNewerWorker,
-    delay: delays(options.backoff),
-  };
+  return { atMostOnce, handler, schema, board: options.board, timeout, retryIf, schemaOutput, delay: delays(options.backoff) };
 }

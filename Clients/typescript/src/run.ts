@@ -14,7 +14,7 @@ export type Handler<Details, Result, Input = unknown> = (details: Details, run: 
 /** Wraps every run. `next` calls the handler, and rejects with its error, or with `Suspended` if it waits or continues. */
 export type Middleware = (run: Run, next: () => Promise<void>) => unknown;
 
-/** The options of `Run.step`. The first four need `strict`. */
+/** The options of `Run.step`. */
 export interface StepOptions {
   /** How often the step is tried. Then its error is recorded, and thrown as `step_failed`. Default: `maxFailures`, or 20. */
   attempts?: number | undefined;
@@ -24,10 +24,8 @@ export interface StepOptions {
   timeout?: Duration | undefined;
   /** Whether an error is worth another attempt. Default: the task's. */
   retryIf?: ((error: unknown) => boolean) | undefined;
-  /** Whether to record an error at once. This run and all later ones then get `step_failed`. Without `strict`, no other is. */
+  /** Whether to record an error at once. The step then gets no further attempt. */
   keepIf?: ((error: unknown) => boolean) | undefined;
-  /** Without `strict`: whether a kept error has a `cause` in later runs too, which stands in for the original. Default: true. */
-  replayCause?: boolean | undefined;
 }
 
 /** The options of `Run.waitFor`. */
@@ -49,7 +47,7 @@ export type ResultsOf<Jobs extends readonly NewJob[]> = {
  * One run of a job: what its handler can see and do.
  *
  * `sleep`, `waitFor`, `call`, `callAll` and `first` suspend the job once no step is open. Their promise then never settles, and
- * a later run starts from the top. In format 5, every run gets the outcomes in the same order, so `Promise.race` has the same
+ * a later run starts from the top. Every run gets the outcomes in the same order, so `Promise.race` has the same
  * winner and `Promise.all` the same error.
  */
 export interface Run<Input = unknown> {
@@ -61,7 +59,7 @@ export interface Run<Input = unknown> {
   readonly traceparent: string | undefined;
   /**
    * Tells the handler to end. The reason is `Suspended`, or has the code `timeout`, `claim_lost` or `worker_stopped`. Read inside
-   * a strict task's step, it is also aborted at that step's timeout.
+   * a step, it is also aborted at that step's timeout.
    */
   readonly signal: AbortSignal;
   /** What this or an earlier run has saved last, or undefined. */
@@ -105,13 +103,13 @@ export interface Run<Input = unknown> {
 
   /**
    * Waits for the first of some signals, sleeps and children, as the steps `NAME[0]`, `NAME[1]`…. The other waits take no signal,
-   * and the other children are cancelled. Throws `job_failed` if a trashed child wins. A loop may reuse the name. Needs format 5.
+   * and the other children are cancelled. Throws `job_failed` if a trashed child wins. A loop may reuse the name.
    */
   first<Waits extends readonly Wait[]>(name: string, ...waits: Waits): Promise<Winner<Waits>>;
 
   /**
    * Starts the job again with these details, once no step is open. It drops the steps, the checkpoint and pending children, and
-   * keeps the id, key, callers, `onTrash` and all signals that the handler hasn't got. It never returns. Needs format 5.
+   * keeps the id, key, callers, `onTrash` and all signals that the handler hasn't got. It never returns.
    */
   continueWith(details: Input): Promise<never>;
 

@@ -1,4 +1,3 @@
-import { MARK_KEY } from "./guesses/index.js";
 import type { JobHandle } from "./handle.js";
 import { Settings } from "./job-settings.js";
 import type { Link } from "./link.js";
@@ -10,11 +9,10 @@ import { shareClass } from "./values/copies.js";
 import { invalid, withFinalErrors } from "./values/error.js";
 import { checkedName, shown } from "./values/text.js";
 
-/** The cluster refuses a `maxRun` of over 100 years. */
-const LONGEST_RUN = 3e12;
+const DEFAULTS = { max_failures: 20, max_failures_is_default: true };
 
 /** The options of a task that aren't sent with its jobs. */
-const WORKER_OPTIONS = ["schema", "timeout", "backoff", "retryIf", "schemaOutput", "waitForNewerWorker", "strict", "atMostOnce"];
+const WORKER_OPTIONS = ["schema", "timeout", "backoff", "retryIf", "schemaOutput", "strict", "atMostOnce"];
 
 /** Overrides a task's rules for keys, which the cluster refuses without a key. */
 const NO_KEY: object = { keyUntil: null, keyFor: null, onConflict: null, maxDelay: null };
@@ -25,38 +23,26 @@ interface Home {
   readonly options: AppOptions;
 }
 
-/** Those of a task's rules that concern its posts. */
-interface PostRules {
-  readonly strict: boolean;
-  readonly schema: StandardSchema | undefined;
-  readonly timeout: number | undefined;
-}
-
 /** A kind of job: its name, the types of its details and result, and the defaults for its posts. `App.task` makes one. */
 export class Task<Details = unknown, Result = unknown> {
   /** The name of its jobs. */
   readonly name: string;
-  readonly #rules: PostRules;
+  readonly #schema: StandardSchema | undefined;
   readonly #settings: Settings;
   readonly #app: Home;
   readonly #keyOf: ((details: never) => unknown) | undefined;
   readonly #constantKey: NewJob["constantKey"];
 
   /** @internal */
-  constructor(app: Home, name: string, options: Definition, rules: PostRules) {
-    const { timeout, strict } = rules;
-    // The worker's limit comes first. The cluster's ends the claim of a handler that blocks forever.
-    // A strict task's timeout doesn't cover a whole run, and must follow the code.
-    const maxRun = timeout && !strict ? Math.min(Math.round(1.05 * timeout) + 15_000, LONGEST_RUN) : undefined;
-    const defaults = { max_failures: 20, [MARK_KEY]: strict ? "always" : "if known", max_run_ms: maxRun };
+  constructor(app: Home, name: string, options: Definition) {
     this.name = checkedName(name, "a task's name");
     const { key } = options;
     const isComputed = typeof key === "function";
     const fixed = isComputed ? { ...options, key: undefined } : (options as JobOptions);
-    this.#settings = new Settings(name, fixed, WORKER_OPTIONS, defaults);
+    this.#settings = new Settings(name, fixed, WORKER_OPTIONS, DEFAULTS);
     this.#keyOf = isComputed ? key : undefined;
     this.#constantKey = key && !isComputed ? { hasWarned: false } : undefined;
-    this.#rules = rules;
+    this.#schema = options.schema;
     this.#app = app;
   }
 
@@ -83,7 +69,7 @@ export class Task<Details = unknown, Result = unknown> {
   }
 
   #make(settings: Settings, details: Details): NewJob<Result> {
-    return new NewJob(settings, details, this.#app.options.board, this.#rules.schema);
+    return new NewJob(settings, details, this.#app.options.board, this.#schema);
   }
 
   #withKey(settings: Settings, details: Details): Settings {

@@ -1,4 +1,4 @@
-// The delays after the failures of tasks and strict steps.
+// The delays after the failures of tasks and steps.
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
@@ -18,7 +18,7 @@ const fail = () => Promise.reject(new Error("busy"));
 /** The hours between the four attempts of a task, or of its step. */
 async function gapsOf(own: Backoff, ofStep?: Backoff) {
   const [times, errors] = [[] as number[], [] as string[]];
-  const app = new App({ strict: true, logger: { warn() {}, error: (text) => errors.push(text) } });
+  const app = new App({ logger: { warn() {}, error: (text) => errors.push(text) } });
   const board = node.use(app);
   const attempt = () =>
     board

@@ -32,10 +32,10 @@ async function kill(child: ChildProcess): Promise<void> {
   if (child.kill("SIGKILL")) await once(child, "close");
 }
 
-function startPayer(url: string, board: string, words: [kind: string, ttl: string]) {
+function startPayer(url: string, board: string, ttl: string) {
   const program = fileURLToPath(new URL("programs/payer.js", import.meta.url));
   const env = { ...inherited, JOBBOARD_URL: url, JOBBOARD_BOARD: board };
-  const child = spawn(process.execPath, [program, ...words], { env });
+  const child = spawn(process.execPath, [program, ttl], { env });
   const payer = { child, starts: [] as string[], log: "" };
   createInterface(child.stdout).on("line", (line) => payer.starts.push(line));
   child.stderr.on("data", (text) => {
@@ -65,12 +65,12 @@ const FAULTS: Record<string, Fault> = {
 };
 
 test("the outcome is unknown, and only a restore starts the handler again", { concurrency: true }, async (context) => {
-  const check = (kind: string, title: string, fault: Fault) =>
-    context.test(`if a ${kind} worker is ${title}`, async () => {
+  const check = (title: string, fault: Fault) =>
+    context.test(`if its worker is ${title}`, async () => {
       const { app, board } = setUp();
       let runs = 0;
       const job = await app.post("pay");
-      const payer = startPayer(node.url, board.name, [kind, "5s"]);
+      const payer = startPayer(node.url, board.name, "5s");
       await until(() => payer.starts.length > 0);
       await fault(payer, job);
       await assert.rejects(job.result(), hasCode("job_failed", /in the trash: outcome unknown: /));
@@ -81,7 +81,7 @@ test("the outcome is unknown, and only a restore starts the handler again", { co
       await board.runUntilIdle();
       assert.equal(await job.result({ timeout: 0 }), 1);
     });
-  await Promise.all(["strict", "plain"].flatMap((kind) => Object.entries(FAULTS).map((each) => check(kind, ...each))));
+  await Promise.all(Object.entries(FAULTS).map((each) => check(...each)));
 });
 
 async function startThreeNodes() {
@@ -114,7 +114,7 @@ test("each handler starts once although the leader is killed among the marks and
   const { url, killLeader } = await startThreeNodes();
   const app = new App({ url, board: "default", timeout: "2m", logger: quiet, tlsCa: "", tokenFile: "" });
   const jobs = await app.postAll(Array.from({ length: 400 }, () => app.job("pay")));
-  const payer = startPayer(url, "default", ["strict", "2m"]);
+  const payer = startPayer(url, "default", "2m");
   await until(() => payer.starts.length === 8);
   payer.child.stdin.end();
   await killLeader();

@@ -1,4 +1,4 @@
-// Code that doesn't fit a strict job's record: the check that finds it, and the hold that protects the job.
+// Code that doesn't fit a job's record: the check that finds it, and the hold that protects the job.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -12,8 +12,8 @@ function shop() {
   const effects: string[] = [];
   const deploy = (handler: (run: Run) => Promise<unknown>, options = {}, to = app) => {
     forgetTasks(to);
-    const refund = to.task("refund", { strict: true }, () => effects.push("refunded"));
-    return to.task("order", { strict: true, onTrash: refund, ...options }, (_: unknown, run) => handler(run));
+    const refund = to.task("refund", () => effects.push("refunded"));
+    return to.task("order", { onTrash: refund, ...options }, (_: unknown, run) => handler(run));
   };
   const code =
     (...waits: Wait[]) =>

@@ -25,21 +25,6 @@ test("the first signal wins, and the other waits take none", async () => {
   assert.equal((await kindsOf(job)).filter((kind) => kind === "SUSPENDED").length, 1);
 });
 
-test("a race doesn't get the winner of another of its name, which followed an error that no longer occurs", async () => {
-  const { app, board } = setUp();
-  let tries = 0;
-  const task = app.task("order", async (_, run) => {
-    const charge = () => run.step("charge", () => ++tries > 1 || assert.fail()).catch(() => false);
-    while (!(await charge())) await run.first("wait", Wait.signal("retry"), Wait.sleep(0));
-    return (await run.first("wait", Wait.signal("approval"), Wait.sleep("3d"))).index;
-  });
-  const job = await task.post();
-  await board.runUntilIdle();
-  await job.signal("approval");
-  await board.runUntilIdle();
-  assert.equal(await job.result({ timeout: 0 }), 0);
-});
-
 test("a sleep that wins cancels the children that aren't detached, also while a step is open", async () => {
   const { app, board } = setUp();
   const slow = app.task("slow", (_, run) => run.waitFor("never"));
@@ -67,11 +52,10 @@ test("a failed child that wins throws, and a restore runs the race again", async
   assert.deepEqual(await job.result({ timeout: 0 }), { index: 1, value: 7 });
 });
 
-test("a race keeps its winner when the code gains a wait, and a test skips to the earliest sleep", async () => {
+test("a test skips to the earliest sleep", async () => {
   const { app, board } = setUp();
   const task = app.task("race", async (_, run) => {
-    const more = run.job.steps ? [Wait.sleep(0)] : [];
-    return (await run.first("race", Wait.sleep("2d"), Wait.sleep("1d"), ...more)).index;
+    return (await run.first("race", Wait.sleep("2d"), Wait.sleep("1d"))).index;
   });
   const job = await task.post();
   await board.runUntilIdle({ skipSleeps: true });
@@ -126,23 +110,20 @@ test("continueWith awaits open steps, and holds without an await", async () => {
   assert.deepEqual(seen, [0, false, 1]);
 });
 
-for (const isAwaited of [false, true]) {
-  test(`the signal of a race's loser ${isAwaited ? "that is awaited later is used up" : "goes to the next round"}`, async () => {
-    const { app, board } = setUp();
-    const task = app.task("round", async (round: number, run) => {
-      if (round > 0) return [await run.waitFor("b"), await run.waitFor("a", { timeout: 0 }).catch(() => "no a")];
-      const [a, b] = [run.waitFor("a"), run.waitFor("b")];
-      assert.equal(await Promise.race([a, b]), "a");
-      await run.step("later", () => {});
-      if (isAwaited) await b;
-      return await run.continueWith(1);
-    });
-    const job = await task.post(0);
-    for (const value of ["a", "b1", "b2"]) await job.signal(value.slice(0, 1), value);
-    await board.runUntilIdle();
-    assert.deepEqual(await job.result({ timeout: 0 }), [isAwaited ? "b2" : "b1", "no a"]);
+test("a signal that the handler has got is used up, even if it has lost a race of promises", async () => {
+  const { app, board } = setUp();
+  const task = app.task("round", async (round: number, run) => {
+    if (round > 0) return [await run.waitFor("b"), await run.waitFor("a", { timeout: 0 }).catch(() => "no a")];
+    const [a, b] = [run.waitFor("a"), run.waitFor("b")];
+    assert.equal(await Promise.race([a, b]), "a");
+    await run.step("later", () => {});
+    return await run.continueWith(1);
   });
-}
+  const job = await task.post(0);
+  for (const value of ["a", "b1", "b2"]) await job.signal(value.slice(0, 1), value);
+  await board.runUntilIdle();
+  assert.deepEqual(await job.result({ timeout: 0 }), ["b2", "no a"]);
+});
 
 test("a job that completes with signals in its inbox warns once, also of those that came during its run", async () => {
   const { app, board, warnings } = setUp();
@@ -185,24 +166,15 @@ test("a version isn't misled by another branch's steps, and doesn't change the w
   assert.deepEqual([await fresh.result({ timeout: 0 }), await old.result({ timeout: 0 })], ["new", "old"]);
 });
 
-test("the pauses of a retry don't make a job old, and other steps do, also behind an added sleep", async () => {
+test("a step of the old code makes a job old, also behind an added sleep", async () => {
   const { app, board, warnings } = setUp();
-  let tries = 0;
-  const retry = app.task("retry", async (_, run) => {
-    const charge = () => run.step("charge", () => assert.ok(++tries > 3));
-    while (await charge().catch(() => true)) await run.sleep("pause", 0);
-    return await run.version("change");
-  });
   const added = app.task("added", (_, run) => run.sleep("new", 0).then(() => run.version("change")));
-  const jobs = await app.postAll([retry.job(), added.job(), added.job(), added.job()]);
-  await leftBy(jobs[1], [{ name: "old" }]);
-  await leftBy(jobs[2], [{ name: "$5 fee" }]);
-  await leftBy(jobs[3], [{ name: "old", kind: "sleep", delay_ms: 0 }]);
+  const jobs = await app.postAll([added.job(), added.job(), added.job()]);
+  await leftBy(jobs[0], [{ name: "old" }]);
+  await leftBy(jobs[1], [{ name: "$5 fee" }]);
+  await leftBy(jobs[2], [{ name: "old", kind: "sleep", delay_ms: 0 }]);
   await board.runUntilIdle({ skipSleeps: true });
-  assert.deepEqual(
-    [await Promise.all(jobs.map((job) => job.result({ timeout: 0 }))), warnings],
-    [[true, false, false, false], []],
-  );
+  assert.deepEqual([await Promise.all(jobs.map((job) => job.result({ timeout: 0 }))), warnings], [[false, false, false], []]);
 });
 
 test("older code that gets a job with a version warns", async () => {
@@ -225,30 +197,7 @@ test("a sleep or wait until a time before 1970 ends at once", async () => {
   assert.equal(await job.result({ timeout: 0 }), 1);
 });
 
-test("a wait that a job has passed is found after its signal has changed", async () => {
-  const { app, board, warnings } = setUp();
-  let runs = 0;
-  const task = app.task("order", async (_, run) => {
-    const signalName = ++runs === 1 ? "ok" : "approved";
-    const votes: unknown[] = [];
-    while (votes.length < 2) {
-      votes.push(await run.waitFor("vote", { signalName }));
-      await run.sleep("replay", 0);
-    }
-    return votes;
-  });
-  const job = await task.post();
-  await job.signal("ok", "ann");
-  await job.signal("approved", "bob");
-  await board.runUntilIdle({ skipSleeps: true });
-  assert.deepEqual(await job.result({ timeout: 0 }), ["ann", "bob"]);
-  assert.deepEqual(
-    warnings.map((text) => text.includes('"vote" with another signal')),
-    [true, true],
-  );
-});
-
-test("a wait is found under another signal even if no step follows it, but another branch's is not", async () => {
+test("a wait that has taken another signal holds its job, unless it is another branch's", async () => {
   const { app, board } = setUp();
   const task = app.task("order", (signals: string[], run) =>
     Promise.all(signals.map((signalName) => run.waitFor("vote", { signalName }))),
@@ -260,24 +209,6 @@ test("a wait is found under another signal even if no step follows it, but anoth
     await job.signal("approved", "bob");
   }
   await board.runUntilIdle();
-  assert.deepEqual(await Promise.all(jobs.map((job) => job.result({ timeout: 0 }))), [["ann"], ["bob", "ann"]]);
-});
-
-test("a wait after a failure that is over is not taken for a renamed one", async () => {
-  const { app, board } = setUp();
-  let card: unknown;
-  const task = app.task("order", async (_, run) => {
-    const charge = () => run.step("charge", () => assert.ok(card));
-    await charge().catch(async () => {
-      card = await run.waitFor("customer", { signalName: "card" });
-      await charge();
-    });
-    await run.sleep("replay", 0);
-    return await run.waitFor("customer", { signalName: "confirm" });
-  });
-  const job = await task.post();
-  await job.signal("card", "4242");
-  await job.signal("confirm", "ann");
-  await board.runUntilIdle({ skipSleeps: true });
-  assert.equal(await job.result({ timeout: 0 }), "ann");
+  assert.match((await jobs[0].get()).held?.reason ?? "", /recorded for the signal "ok", not "approved"/);
+  assert.deepEqual(await jobs[1].result({ timeout: 0 }), ["bob", "ann"]);
 });

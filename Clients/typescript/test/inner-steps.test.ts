@@ -1,4 +1,4 @@
-// A strict handler ends while a step inside another is between two attempts.
+// A handler ends while a step inside another is between two attempts.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -22,7 +22,7 @@ for (const [how, state, end] of endings) {
       hasTried.open();
       if (effects.push("try") < 3) throw new Error("not yet");
     };
-    const task = app.task("order", { strict: true, backoff: 20 }, async (isSecondRound: boolean, run) => {
+    const task = app.task("order", { backoff: 20 }, async (isSecondRound: boolean, run) => {
       if (isSecondRound) return undefined;
       void run.step("outer", () => run.step("inner", work).then(() => effects.push("done")));
       await hasTried;
@@ -40,7 +40,7 @@ for (const [how, state, end] of endings) {
 test("a run that can't read the end of an inner step's backoff fails instead of waiting", { timeout: 50_000 }, async (t) => {
   const { app, board } = setUp();
   t.mock.method(Execution.prototype, "read", () => Promise.reject(new Error("forbidden")));
-  const task = app.task("order", { strict: true, backoff: "1h" }, (_, run) => {
+  const task = app.task("order", { backoff: "1h" }, (_, run) => {
     void run.step("outer", () => run.step("inner", () => Promise.reject(new Error("not yet"))));
   });
   const job = await task.post();

@@ -29,8 +29,8 @@ test("a job for which the function gives no key has none, whatever the task's ru
 
 test("batches, follow-ups, children and schedules get the computed key", async () => {
   const { app, board } = setUp();
-  const sync = app.task("sync", { key, strict: true }, (_: User, run) => run.job.key);
-  const parent = app.task("parent", { strict: true }, (_, run) => {
+  const sync = app.task("sync", { key }, (_: User, run) => run.job.key);
+  const parent = app.task("parent", (_, run) => {
     run.followUp(sync.job({ id: 1 }, { delay: "1h" }));
     return run.call("child", sync, { id: 2 });
   });

@@ -16,7 +16,7 @@ performance.now = () => realNow() + skipped;
 /** Runs the program under a limit of 100 s, after a wait has ended within the run. */
 async function afterWaking(program: Program): Promise<unknown> {
   const { app, board } = setUp();
-  const task = app.task("export", { timeout: "100s", maxFailures: 1 }, async (_, run) => {
+  const task = app.task("export", { maxRun: "100s", maxFailures: 1 }, async (_, run) => {
     const woken = latch();
     await Promise.all([run.step("early", () => woken), run.sleep("nap", 0).then(() => woken.open())]);
     return await program(run, (seconds) => {
@@ -29,7 +29,7 @@ async function afterWaking(program: Program): Promise<unknown> {
 }
 
 /** Whether a step that begins late in the run starts while another one is open, which then has the given age. */
-function startsBeside(age: number, use: (step: Promise<unknown>) => unknown = (step) => step): Program {
+function startsBeside(age: number): Program {
   return async (run, pass) => {
     const [begun, end] = [latch(), latch()];
     let hasStarted = false;
@@ -44,10 +44,9 @@ function startsBeside(age: number, use: (step: Promise<unknown>) => unknown = (s
     const short = run.step("short", () => {
       hasStarted = true;
     });
-    const used = use(short);
     await nextTurn();
     end.open();
-    return (await Promise.all([long, used]))[0];
+    return (await Promise.all([long, short]))[0];
   };
 }
 
@@ -57,11 +56,6 @@ test("a step is left to the next run beside a young step", async () => {
 
 test("a step starts at once beside an old step", async () => {
   assert.equal(await afterWaking(startsBeside(53)), true);
-});
-
-test("a step starts at once if it is raced against a timer", async () => {
-  const raced = startsBeside(6, (step) => Promise.race([step, latch()]));
-  assert.equal(await afterWaking(raced), true);
 });
 
 test("a postponed step starts when the open one grows old", async () => {

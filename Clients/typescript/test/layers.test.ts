@@ -41,7 +41,7 @@ test("imports point one way, also those of types", () => {
 });
 
 /** From the lowest. A file's layer is its folder; "." has the public types and the calls of a client. */
-const LAYERS = ["values", "guesses", "net", ".", "workflow/core", "workflow", "schema", "worker/core", "worker", "entry"];
+const LAYERS = ["values", "net", ".", "workflow/core", "workflow", "schema", "worker/core", "worker", "entry"];
 /** The files that put the layers together. */
 const ENTRIES = ["index.ts", "app.ts", "testing.ts"];
 /** What a lower layer shares with the one above it: the types of the app's options, and the worker's pure parts. */
@@ -50,23 +50,21 @@ const SHARED = { "options.ts": "net", "worker/endings.ts": "worker/core", "worke
 function mayImport(file: string, target: string): boolean {
   const rank = (path: string) => LAYERS.indexOf(ENTRIES.includes(path) ? "entry" : dirname(path));
   assert.ok(rank(file) >= 0, `${file} is in no layer`);
-  if (dirname(target) === "guesses" && dirname(file) !== "guesses" && target !== "guesses/index.ts") return false;
   return rank(target) <= rank(file) || SHARED[target as keyof typeof SHARED] === dirname(file);
 }
 
-test("a folder imports only from the layers below it, and the guesses only through their index", () => {
+test("a folder imports only from the layers below it", () => {
   for (const file of filesIn("")) {
     for (const target of importsOf(file)) assert.ok(mayImport(file, target), `${file} imports ${target}`);
   }
   assert.ok(!mayImport("workflow/core/journal.ts", "workflow/host.ts"));
   assert.ok(!mayImport("schema/details.ts", "worker/endings.ts"));
-  assert.ok(!mayImport("workflow/workflow.ts", "guesses/races.ts"));
 });
 
-test("the cores have no clock, timer, promise, signal, randomness, guess or I/O", () => {
+test("the cores have no clock, timer, promise, signal, randomness or I/O", () => {
   const impure = [
     /\b(Date(?!\.parse)|performance|Promise|async|Abort\w+|random\w*|set(Timeout|Interval|Immediate))\b/,
-    /"node:(?!buffer)|\/(time|waiting|link)\.js|\/guesses\//,
+    /"node:(?!buffer)|\/(time|waiting|link)\.js/,
   ];
   const files = [...filesIn("worker/core"), "worker/endings.ts", "worker/kept-outcomes.ts", ...filesIn("workflow/core")];
   for (const file of files) for (const pattern of impure) assert.doesNotMatch(read(file), pattern, file);

@@ -37,7 +37,7 @@ export function forgetTasks(app: App): void {
 /** For what the library doesn't offer. The path follows `/v1/boards/`. Without fields, it reads. */
 export async function ask(path: string, fields?: object) {
   const request = { url: node.url, method: fields ? "POST" : "GET", target: `/v1/boards/${path}`, body: JSON.stringify(fields) };
-  const headers = { "Jobboard-Steps": "1", "Jobboard-Steps-Version": "2" };
+  const headers = { "Jobboard-Steps": "1", "Jobboard-Steps-Version": "3" };
   const progress = new Progress(now(), 0, 120_000);
   const reply = await connections.send({ ...request, headers, ca: undefined, isCopy: false, progress }).reply;
   assert.ok(isReply(reply) && reply.status < 300, JSON.stringify(reply));
@@ -54,11 +54,17 @@ export async function kindsOf(job: JobHandle): Promise<string[]> {
   return (await ask(`${pathOf(job)}/history`)).events.map(({ event }: { event: string }) => event);
 }
 
-/** Makes an unclaimed job look as if an earlier run had recorded these steps. */
-export async function leftBy(job: JobHandle, steps: object[]): Promise<void> {
-  for (const [action, fields] of Object.entries({ claim: {}, record: { steps }, abandon: {} }))
+async function earlierRun(job: JobHandle, write: object): Promise<void> {
+  for (const [action, fields] of Object.entries({ claim: {}, ...write, abandon: {} }))
     await ask(`${pathOf(job)}/${action}`, { who: "earlier", ...fields });
 }
+
+/** Makes an unclaimed job look as if an earlier run had recorded these steps, and by default also its errors. */
+export const leftBy = (job: JobHandle, steps: object[], recordsErrors = true) =>
+  earlierRun(job, { record: { steps, strict: recordsErrors } });
+
+/** Likewise, as if it had saved this checkpoint. */
+export const leftWith = (job: JobHandle, checkpoint: object) => earlierRun(job, { extend: { checkpoint } });
 
 /** A Standard Schema. If `convert` throws, the details don't fit. */
 export function schemaOf<Input, Output>(convert: (input: Input) => Output): StandardSchema<Input, Output> {

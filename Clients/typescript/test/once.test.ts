@@ -35,35 +35,33 @@ test("whatever would start the handler again trashes the job with its reason, an
     [(run) => run.call("child", new App().job("child")), /atMostOnce can't/],
     [(run) => run.first("race", Wait.sleep(0)), /atMostOnce can't/],
     [(run) => run.continueWith(null), /atMostOnce can't/],
-    [(run) => run.step("card", () => 1, { attempts: 2 }), /one attempt|needs strict/],
+    [(run) => run.step("card", () => 1, { attempts: 2 }), /one attempt/],
   ];
-  for (const strict of [true, false]) {
-    const { app, board } = setUp();
-    const starts = cases.map(() => 0);
-    app.task("pay", { atMostOnce, strict }, (index: number, run) => {
-      assert.equal(run.job.failures + 1, run.job.maxFailures);
-      starts[index] = (starts[index] as number) + 1;
-      return starts[index] === 1 ? cases[index]?.[0](run) : "paid";
-    });
-    // The option holds for a post that doesn't know of it.
-    const jobs = await app.postAll(cases.map((_, index) => app.job("pay", index)));
-    await board.runUntilIdle({ concurrency: 4 });
-    for (const [index, job] of jobs.entries()) {
-      const { state, lastFailure = "" } = await job.get();
-      assert.deepEqual([state, starts[index]], ["TRASHED", 1]);
-      assert.match(lastFailure, cases[index]?.[1] as RegExp);
-      await job.restore();
-    }
-    await board.runUntilIdle({ concurrency: 4 });
-    for (const job of jobs) assert.equal(await job.result({ timeout: 0 }), "paid");
+  const { app, board } = setUp();
+  const starts = cases.map(() => 0);
+  app.task("pay", { atMostOnce }, (index: number, run) => {
+    assert.equal(run.job.failures + 1, run.job.maxFailures);
+    starts[index] = (starts[index] as number) + 1;
+    return starts[index] === 1 ? cases[index]?.[0](run) : "paid";
+  });
+  // The option holds for a post that doesn't know of it.
+  const jobs = await app.postAll(cases.map((_, index) => app.job("pay", index)));
+  await board.runUntilIdle({ concurrency: 4 });
+  for (const [index, job] of jobs.entries()) {
+    const { state, lastFailure = "" } = await job.get();
+    assert.deepEqual([state, starts[index]], ["TRASHED", 1]);
+    assert.match(lastFailure, cases[index]?.[1] as RegExp);
+    await job.restore();
   }
+  await board.runUntilIdle({ concurrency: 4 });
+  for (const job of jobs) assert.equal(await job.result({ timeout: 0 }), "paid");
 });
 
 test("a timeout trashes the job, and its caller gets the failure", async () => {
   const { app, board } = setUp();
   const wait = (_: unknown, run: Run) => new Promise((resolve) => run.signal.addEventListener("abort", resolve));
-  const pay = app.task("pay", { atMostOnce, strict: true, timeout: 200 }, wait);
-  const job = await app.task("order", { strict: true }, (_, run) => run.call("pay", pay.job(null)).catch(String)).post();
+  const pay = app.task("pay", { atMostOnce, timeout: 200 }, wait);
+  const job = await app.task("order", (_, run) => run.call("pay", pay.job(null)).catch(String)).post();
   await board.runUntilIdle();
   assert.match(String(await job.result({ timeout: 0 })), /in the trash: the task exceeded its timeout/);
 });
@@ -74,7 +72,7 @@ test("a job whose handler hasn't started may return to the board", async () => {
   app.use((run, next) => (run.job.name === "pay" && passes++ === 0 ? Promise.reject(new Retry(0)) : next()));
   const job = await app.task("pay", { atMostOnce }, () => ++starts).post();
   const schema = schemaOf(() => assert.fail("it is for newer code"));
-  app.task("misfit", { atMostOnce, strict: true, schema }, () => ++starts);
+  app.task("misfit", { atMostOnce, schema }, () => ++starts);
   const misfit = await app.post("misfit", 1, { maxFailures: 5 });
   await board.runUntilIdle();
   assert.deepEqual([await job.result({ timeout: 0 }), (await misfit.get()).state, starts], [1, "UNCLAIMED", 1]);
@@ -100,7 +98,7 @@ test("a stopping worker lets a started handler go on to its next step, and start
     }
     await next();
   });
-  const pay = app.task("pay", { atMostOnce, strict: true }, async (_: string, run) => {
+  const pay = app.task("pay", { atMostOnce }, async (_: string, run) => {
     await run.step("first", () => isHeld.then(() => stopped.open(stop.abort())));
     return await run.step("second", () => "paid");
   });
@@ -167,10 +165,10 @@ test("a last claim's result waits beyond the usual hour, also in a group, and un
 test("check finds the waiting jobs of a task that has become atMostOnce, and marks none", async () => {
   const { app, board } = setUp();
   const handler = (_: unknown, run: Run) => run.waitFor("go");
-  const job = await app.task("pay", { strict: true }, handler).post(null);
+  const job = await app.task("pay", handler).post(null);
   await board.runUntilIdle();
   forgetTasks(app);
-  app.task("pay", { strict: true, atMostOnce }, handler);
+  app.task("pay", { atMostOnce }, handler);
   assert.match((await app.check())[0]?.reason ?? "", /atMostOnce can't/);
   assert.equal((await job.get()).state, "UNCLAIMED");
 });
@@ -178,7 +176,15 @@ test("check finds the waiting jobs of a task that has become atMostOnce, and mar
 /** What a worker sends and does with two jobs, if `mark` answers its marks. */
 async function onMock(options: object, mark: () => Answer | { error: object } | "accept") {
   const events: string[] = [];
-  const jobs = [1, 2].map((fence) => ({ uuid: `${fence}`, board: "default", name: "pay", fence, claims: 1, failures: 0 }));
+  const jobs = [1, 2].map((fence) => ({
+    uuid: `${fence}`,
+    board: "default",
+    name: "pay",
+    fence,
+    claims: 1,
+    failures: 0,
+    steps_version: 3,
+  }));
   const answer: Answerer = ({ operations }, path) => {
     if (path === "/v1/claim") return [200, { jobs: jobs.splice(0, 1) }];
     if (path.startsWith("/v1/sessions")) return [200, { token: "token", fences: [1, 2] }];
@@ -209,11 +215,9 @@ test("the handler starts only after its mark is confirmed, and other tasks send 
   assert.deepEqual((await onMock({}, assert.fail)).events, ["start", "consume", "start", "consume"]);
 });
 
-test("on an older node or format, jobs go back unstarted with one error", async () => {
-  const error = { code: "unsupported", message: "format", outcome: "not_applied" };
-  for (const answer of [refused(400, "invalid_argument"), { error }]) {
-    const { events, errors } = await onMock({ atMostOnce }, () => answer);
-    assert.deepEqual(events, ["abandon unstarted 10000", "abandon unstarted 10000"]);
-    assert.match(errors.join("\n"), /^can't start pay: atMostOnce needs format 6; .*$/);
-  }
+test("if the mark is refused, jobs go back unstarted with one error", async () => {
+  const error = { code: "forbidden", message: "no role", outcome: "not_applied" };
+  const { events, errors } = await onMock({ atMostOnce }, () => ({ error }));
+  assert.deepEqual(events, ["abandon unstarted 10000", "abandon unstarted 10000"]);
+  assert.deepEqual(errors, ["can't start pay: atMostOnce was refused: no role"]);
 });

@@ -1,4 +1,4 @@
-// A worker that serves its boards in a strict order.
+// A worker that serves its boards in order.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -25,9 +25,10 @@ test("inOrder needs a list of boards", async () => {
   app.task("note", () => {});
   for (const boards of [undefined, { urgent: 3, bulk: 1 }])
     await assert.rejects(app.work({ ...options, boards }), hasCode("invalid_argument", /a list without weights/));
+  await app.work({ ...options, boards: ["urgent"] });
 });
 
-test("an older node's refusal stops the worker, unless it has only one board", async () => {
+test("an older node's refusal stops the worker", async () => {
   const error = { code: "invalid_argument", message: "unknown key", key: "operations[0].in_order", outcome: "not_applied" };
   const older: Answerer = (body, path) => {
     if (JSON.stringify(body).includes("in_order")) return [400, { error }];
@@ -37,7 +38,6 @@ test("an older node's refusal stops the worker, unless it has only one board", a
   };
   await withMock(older, async (app) => {
     app.task("note", () => {});
-    await assert.rejects(app.work(options), hasCode("unsupported", /inOrder needs newer nodes/));
-    await app.work({ ...options, boards: ["urgent"] });
+    await assert.rejects(app.work(options), hasCode("unsupported", /older than format 6/));
   });
 });

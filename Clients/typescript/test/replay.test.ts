@@ -19,7 +19,7 @@ type Case = { event: string; expected: string[] }[];
 
 const folder = new URL("../../../../../../Tests/Conformance/transcripts/replay/", import.meta.url);
 const ERRORS: Options = { step_failed: "kept", timeout: "timed_out", job_failed: "child_failed" };
-const REFUSALS = { used_twice: /used twice/, changed: /rename it|no longer has/, unstored: /store/, unsupported: /format 5/ };
+const REFUSALS = { used_twice: /used twice/, unstored: /store/ };
 
 function casesIn(files: string[]): Map<string, Case> {
   const cases = new Map<string, Case>();
@@ -52,7 +52,7 @@ function memberOf(word: string): Member {
 }
 
 function replayOf(claim: Case): Replay {
-  const isOld = claim.some(({ event }) => event === "format 4");
+  const isUnordered = claim.some(({ event }) => event === "unordered");
   const steps: WireStep[] = [];
   const signals: WireSignal[] = [];
   for (const [verb, [name = "", kind, state = ""], options] of claim.map(({ event }) => parsed(event))) {
@@ -66,27 +66,28 @@ function replayOf(claim: Case): Replay {
       ended_on: state === "pending" || state === "reopened" ? null : time(Number(options.ended ?? began + 0.5)),
       until: options.ms && time(began + Number(options.ms) / 1000),
       signal: kind === "signal" ? (options.signal ?? name.split("#")[0]) : null,
-      digest: isOld ? null : (options.job ?? (options.after && digestOfText(options.after))),
+      digest: options.job ?? (options.after && digestOfText(options.after)),
       race: options.race ? Number(options.race) : null,
       attempt_of: options.of,
       handled: options.handled === "yes",
     });
   }
-  const settled = isOld ? [] : steps.filter((step) => step.ended_on && step.state !== "withdrawn");
+  const settled = isUnordered ? [] : steps.filter((step) => step.ended_on && step.state !== "withdrawn");
   settled.sort((a, b) => Date.parse(a.ended_on ?? "") - Date.parse(b.ended_on ?? ""));
   for (const [index, step] of settled.entries()) step.order = index + 1;
-  return new Replay({ uuid: "u", board: "b", steps, signals, steps_version: isOld ? 1 : 2 }, claim[0]?.event === "strict");
+  return new Replay({ uuid: "u", board: "b", steps, signals, strict: claim[0]?.event === "unrecorded errors" ? null : "begun" });
 }
 
 /** Stands in for the shell around a core, and notes what that answers. */
 class Player {
   readonly #replay: Replay;
-  /** The steps that are running, and whether each keeps its errors. */
-  readonly #running = new Map<string, boolean>();
+  readonly #running = new Set<string>();
   /** The name of each race, and the number of its members. */
   readonly #races = new Map<Plan, [string, number]>();
   readonly #noted: string[] = [];
   #isStopping = false;
+  /** How far the handler had come when it began its branches. */
+  #fork: number | undefined;
 
   constructor(replay: Replay) {
     this.#replay = replay;
@@ -109,9 +110,8 @@ class Player {
 
   #tell(verb: string, [name = "", ...words]: string[], options: Options): void {
     const replay = this.#replay;
-    const { planner, journal, failedStep } = replay;
+    const { planner, journal } = replay;
     const facts = { now: 0, hasOtherBranches: this.#running.size > 0 || replay.hasWaits, skipped: {} };
-    replay.failedStep = undefined;
     if (verb === "step") this.#step(name, words);
     else if (verb === "stop") this.#isStopping = true;
     else if (verb === "attempt_failed") {
@@ -121,12 +121,11 @@ class Player {
     } else if (verb === "returned" || verb === "raised" || verb === "refused") this.#end(verb, name, valueIn(options));
     else if (verb === "sleep" || verb === "wait_for") {
       const member = verb === "sleep" ? lasting(verb, options.ms) : lasting("signal", options.ms, options.signal ?? name);
-      const ask = (hasYielded: boolean) => planner.single(name, member, facts, failedStep, hasYielded);
+      const ask = (hasYielded: boolean) => planner.single(name, member, facts, hasYielded);
       this.#advance(ask(false) ?? (ask(true) as Plan));
     } else if (verb === "call") this.#advance(planner.call((at) => (at === 0 ? name : undefined), words.map(child), facts));
     else if (verb === "call_all") this.#advance(planner.call((at) => `${name}[${at}]`, words.map(child), facts, name));
     else if (verb === "first") {
-      replay.demand("first");
       const plan = planner.first(name, words.map(memberOf), facts);
       this.#races.set(plan, [name, words.length]);
       this.#advance(plan);
@@ -134,25 +133,25 @@ class Player {
     else if (verb === "settled") {
       journal.settle({ ...journal.recorded(name), state: words[0], value: valueIn(options) } as WireStep);
       this.#record([]);
-    } else if (verb === "fail") {
-      const names = replay.unhandled(new Error("own"), name === "finally");
-      if (names.length > 0) this.#noted.push(`unhandled ${names.join(" ")}`);
     } else if (verb === "continue" || verb === "busy" || verb === "idle") {
       if (verb === "continue") replay.next = "null";
+      for (const released of replay.takeReleased()) this.#attempt(released);
       const answer = replay.idle(verb === "busy", true);
       if (answer === "attend") this.#record(replay.missing);
       if (answer === "suspend") this.#suspend();
-    } else assert.equal(verb, "branch");
+    } else {
+      assert.equal(verb, "branch");
+      // Branches that begin together make their first requests before any of them gets an outcome.
+      this.#fork ??= replay.turns.reached;
+      if (journal.lacksErrors) replay.turns.reached = this.#fork;
+    }
   }
 
   #step(name: string, words: string[]): void {
     const answer = this.#replay.step(name, words.includes("late"));
     if (answer.kind === "replay") this.#give([name], answer.turn, () => [this.#replay.replayed(answer.step)]);
-    else if (this.#replay.journal.isStrict) this.#attempt(name);
-    else {
-      if (answer.kind === "run") this.#running.set(name, words.includes("keep"));
-      this.#noted.push(`${answer.kind} ${name}`);
-    }
+    else if (answer.kind === "run") this.#attempt(name);
+    else this.#noted.push(`${answer.kind === "defer" ? "wait" : "postpone"} ${name}`);
   }
 
   #attempt(name: string): void {
@@ -161,17 +160,16 @@ class Player {
     if (pause) this.#advance(pause);
     if (pause || !this.#replay.mayBegin(this.#isStopping)) return;
     if (journal.raised.size > 0 && attempts.count(name) === 0) this.#noted.push(`handled ${[...journal.raised].join(" ")}`);
-    this.#running.set(name, true);
+    this.#running.add(name);
     this.#noted.push(`run ${name}`);
   }
 
   #end(verb: string, name: string, value: unknown): void {
     const replay = this.#replay;
     const refusal = verb === "refused" ? new JobboardError("too_large", "can't be stored") : undefined;
-    const hasRecord = verb === "returned" || (verb === "raised" && this.#running.get(name));
-    const step = hasRecord
-      ? replay.record(name, verb === "raised" ? "error" : "value", value).step
-      : replay.unrecorded(name, refusal);
+    const step = refusal
+      ? replay.unrecorded(name, refusal)
+      : replay.record(name, verb === "raised" ? "error" : "value", value).step;
     if (step) this.#record([step]);
     this.#running.delete(name);
     replay.ended(name);
@@ -204,7 +202,7 @@ class Player {
     const index = race && replay.winnerOf(race[0], plan, race[1]);
     const values = () =>
       replay.outcome(plan).map(({ name, kind, value }) => {
-        if (kind === "signal") replay.journal.receipts.set(name, { hasOnlyLost: false });
+        if (kind === "signal") replay.journal.receipts.add(name);
         return value;
       });
     const winners = plan.names.filter((name) => replay.journal.recorded(name).state !== "withdrawn");
@@ -229,9 +227,8 @@ class Player {
 
   #record(steps: readonly NewStep[]): void {
     const { journal } = this.#replay;
-    for (const { name, kind, value, digest } of steps.map(({ text }) => JSON.parse(text))) {
-      const after = digest === digestOfText("charge") ? " after=charge" : "";
-      this.#noted.push(`record ${name} ${kind}${kind === "value" ? ` value=${JSON.stringify(value)}` : after}`);
+    for (const { name, kind, value } of steps.map(({ text }) => JSON.parse(text))) {
+      this.#noted.push(`record ${name} ${kind}${kind === "value" ? ` value=${JSON.stringify(value)}` : ""}`);
     }
     for (const { name, handled } of steps) if (handled) this.#noted.push(`handled ${handled.join(" ")} with ${name}`);
     journal.add(steps);
@@ -260,7 +257,7 @@ class Player {
 
 const shared = casesIn(readdirSync(folder).filter((name) => name.endsWith(".txt")));
 const differences = casesIn(["typescript/differences.txt"]);
-const own = casesIn(["typescript/own.txt", "typescript/strict.txt"]);
+const own = casesIn(["typescript/own.txt", "typescript/attempts-and-holds.txt"]);
 
 test("each difference replaces a shared case with another, and no case of our own does", () => {
   for (const [title, lines] of differences) assert.notDeepEqual(lines, shared.get(title) ?? lines, title);
@@ -269,7 +266,7 @@ test("each difference replaces a shared case with another, and no case of our ow
 
 for (const [title, lines] of new Map([...shared, ...differences, ...own])) {
   test(title, () => {
-    const start = lines.findIndex(({ event }) => !/^(strict$|(format|has|inbox) )/.test(event));
+    const start = lines.findIndex(({ event }) => !/^(unrecorded errors$|unordered$|(has|inbox) )/.test(event));
     const player = new Player(replayOf(lines.slice(0, start)));
     for (const { event, expected } of lines.slice(start)) {
       // The reasons differ between the libraries, so the shared cases have none.

@@ -1,7 +1,6 @@
 // Runs that meet limits, foreign jobs and a test's clock, on a real node.
 
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import type { Run } from "jobboard";
@@ -29,6 +28,40 @@ test("a task whose large outcome meets a quota runs once, and holds up no other 
     stop.abort();
     await working;
   }
+});
+
+test("a handler takes only the attempt that trashes its job for the last, although steps reset the default limit", async () => {
+  const { app, board, warnings } = setUp();
+  const refunds: number[] = [];
+  const task = app.task("order", { backoff: 0 }, async (_, run) => {
+    const { job } = run;
+    if (job.failures === 19) await run.step("charge", () => {});
+    if (job.failures + 1 >= (job.maxFailures as number)) refunds.push(job.failures + 1);
+    if (job.failures + 1 === job.maxFailures) refunds.push(job.failures + 1);
+    throw new Error("declined");
+  });
+  const job = await task.post();
+  await board.runUntilIdle();
+  const { state, failures } = await job.get();
+  assert.deepEqual([state, failures, refunds], ["TRASHED", 39, [39, 39]]);
+  assert.match(warnings.join("\n"), /^order \S+ goes on after 20 failures.*set maxFailures.*$/);
+});
+
+test("large follow-ups that a quota refuses leave their group's slot to the jobs that make room", async () => {
+  const { app } = setUp();
+  let crawls = 0;
+  const page = app.task("page", { group: "site" }, (_: string) => {});
+  const crawl = app.task("crawl", { group: "site", maxFailures: 20 }, (_, run) => {
+    crawls++;
+    for (const letter of "ab") run.followUp(page.job(letter.repeat(40_000)));
+  });
+  await app.setGroup("site", { running: 1, maxJobs: 3 });
+  const [job] = await app.postAll([crawl.job(undefined), page.job("c"), page.job("d")]);
+  const stop = new AbortController();
+  const working = app.work({ signal: stop.signal });
+  await job.result({ timeout: "30s" }).finally(() => stop.abort());
+  await working;
+  assert.deepEqual([crawls, (await job.get()).failures], [1, 0]);
 });
 
 test("a job of another service is left to it at once, and not claimed again", async () => {
@@ -120,19 +153,7 @@ async function withHungStep(handler: (step: () => Promise<string>, run: Run) => 
   return { result, hung, warnings, signal: signal as AbortSignal };
 }
 
-test("a step that has lost a race is given up, and its failed job runs again in the same worker", async () => {
-  const timer = (run: Run) => (run.job.failures ? latch() : Promise.reject(new Error("too slow")));
-  const { result, warnings } = await withHungStep((step, run) => Promise.race([step(), timer(run)]));
-  assert.equal(await result(), "second");
-  assert.match(warnings.join("\n"), /^task \S+ gives up the step "quote", 60 s after its handler has failed$/);
-});
-
-test("a handler that has returned without a raced step completes its job, also if the step has an inner one", async () => {
-  const { result, signal } = await withHungStep((step, run) => Promise.race([run.step("outer", step), "fallback"]));
-  assert.deepEqual([await result(), signal.aborted], ["fallback", true]);
-});
-
-test("other open steps are still awaited, with a warning", async () => {
+test("an open step is still awaited after its handler has returned, with a warning", async () => {
   const { result, hung, warnings, signal } = await withHungStep(async (step) => void Promise.all([step()]));
   assert.match(warnings.join(), /is still waiting for the step "quote"/);
   assert.equal(signal.aborted, false);
@@ -140,13 +161,10 @@ test("other open steps are still awaited, with a warning", async () => {
   assert.equal(await result(), null);
 });
 
-test("a raced step that keeps its job from being suspended is named", async () => {
-  const { result, hung, warnings, signal } = await withHungStep(async (step, run) => {
-    await Promise.race([step(), "fallback"]);
-    await run.waitFor("never");
-  });
-  assert.match(warnings.join(), /can't be suspended while the step "quote" is open/);
+test("an open step is told to end a minute after its handler has failed", async () => {
+  const timer = (run: Run) => (run.job.failures ? latch() : Promise.reject(new Error("too slow")));
+  const { result, hung, signal } = await withHungStep((step, run) => Promise.race([step(), timer(run)]));
+  assert.match(signal.reason.message, /the handler has failed, and its open steps have not ended/);
   hung.open("late");
-  await once(signal, "abort");
-  await assert.rejects(result(), hasCode("timeout", /its step "never"/));
+  assert.equal(await result(), "late");
 });

@@ -1,4 +1,4 @@
-// What each run of a job gets from its schema, and what happens to details that don't fit.
+// What each run of a job gets from a schema whose output is stored, and what happens to details that don't fit.
 
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
@@ -12,16 +12,7 @@ class Money {
   constructor(readonly cents: number) {}
 }
 
-class Secret {
-  readonly #text: string;
-  constructor(text: string) {
-    this.#text = text;
-  }
-  get text(): string {
-    return this.#text;
-  }
-}
-
+const schemaOutput = "stored";
 let counter = 0;
 const withId = schemaOf((input: object) => ({ id: randomUUID(), ...input }));
 
@@ -36,7 +27,7 @@ async function threeRuns<Input, Output>(details: Input, convert: (input: Input, 
   const { app, board, warnings } = setUp();
   const got: Output[] = [];
   const schema = schemaOf((input: Input) => convert(input, got.length));
-  app.task("task", { schema }, (output, run) => {
+  app.task("task", { schema, schemaOutput }, (output, run) => {
     if (!isDeepStrictEqual(run.job.details, details)) throw new Reject("the details have changed");
     if (got.push(output) < 3) throw new Retry(0);
   });
@@ -56,15 +47,14 @@ test("every run gets the first run's defaults and transforms, in their types, fo
     // As a clock does, these repeat themselves within a run.
     day: new Date(counter),
     lines: input.lines.map((line) => Object.freeze({ ...line, id: randomUUID() })),
-    byId: new Map([[randomUUID(), new Money(++counter)]]),
+    byId: new Map([[randomUUID(), ++counter]]),
     keys: { [randomUUID()]: new Set([BigInt(counter), Math.random()]) },
     bytes: randomBytes(4),
     link: new URL(`https://example.com/${counter}`),
     odd: [NaN, undefined, counter % 2 ? null : "set"],
-    fixed: new Secret(input.name),
   }));
   assert.deepEqual([got[1], got[2], warnings, writes], [got[0], got[0], [], 1]);
-  assert.deepEqual([got[2].name, got[2].fixed.text, Object.isFrozen(got[2].lines[0])], ["Dear ann", "ann", true]);
+  assert.deepEqual([got[2].name, Object.isFrozen(got[2].lines[0])], ["Dear ann", true]);
   assert.deepEqual(await all(job.steps()), []);
 });
 
@@ -79,32 +69,22 @@ test("that holds for a default of the whole details, a schema that changes its a
     assert.deepEqual([got[1], got[2]], [got[0], got[0]]);
 });
 
-test("a schema that only checks, strips, converts or refers to shared objects costs no write", async () => {
-  const client = new Money(0);
-  const details = { day: "2027-01-05", count: "7", mail: " Ann@example.com", tags: ["a"], unknown: 1 };
-  const { got, writes } = await threeRuns(details, ({ day, count, mail, tags }) => {
-    return {
-      day: new Date(day),
-      count: Number(count),
-      mail: mail.trim().toLowerCase(),
-      tags: new Set(tags),
-      client,
-      log: () => 1,
-    };
-  });
-  assert.deepEqual([writes, got[2].client === client], [0, true]);
+test("an output with an instance of a class is refused", async () => {
+  const { app, board } = setUp();
+  const job = await app.task("task", { schema: schemaOf(() => new Money(1)), schemaOutput }, () => {}).post(null);
+  await board.runUntilIdle();
+  await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", /an instance of a class .*"fresh"/));
 });
 
-test("newer code gets its new fields and types, and an object that can't be rebuilt is named", async () => {
+test("newer code gets its new fields and types, and a value that can't be rebuilt is named", async () => {
   const { got, warnings } = await threeRuns({ address: { city: "Ulm" } }, ({ address }, run) => ({
     id: randomUUID(),
     address: run === 0 ? address : { ...address, id: randomUUID() },
     due: run === 0 ? randomUUID() : new Date(run),
-    secret: new Secret(randomUUID()),
   }));
   assert.deepEqual([got[2].id, got[2].address, got[2].due], [got[0].id, got[1].address, new Date(1)]);
   assert.ok("id" in got[2].address);
-  assert.match(warnings[0] ?? "", /other values from its schema .*: due, secret$/);
+  assert.match(warnings[0] ?? "", /other values from its schema .*: due$/);
 });
 
 test("an output beyond the checkpoint is a step, and one beyond that is a warning", async () => {
@@ -116,7 +96,7 @@ test("an output beyond the checkpoint is a step, and one beyond that is a warnin
 test("the output is stored before the handler begins, so another worker gets it", async () => {
   const { app, board } = setUp();
   const [first, stop] = [latch<string>(), new AbortController()];
-  const task = app.task("task", { schema: withId }, ({ id }, run) => {
+  const task = app.task("task", { schema: withId, schemaOutput }, ({ id }, run) => {
     if (run.job.claims > 1) return id;
     first.open(id);
     return latch();
@@ -134,7 +114,7 @@ test("the task's checkpoint keeps its form and all its room", async () => {
   const { app, board } = setUp();
   const seen: unknown[][] = [];
   const values = [{ row: 7 }, "x".repeat((64 << 10) - 2)];
-  const task = app.task("task", { schema: withId }, async ({ id }, run) => {
+  const task = app.task("task", { schema: withId, schemaOutput }, async ({ id }, run) => {
     const value = values[seen.push([id, run.checkpoint, run.job.checkpoint]) - 1];
     if (value) await run.saveCheckpoint(value).then(() => Promise.reject(new Retry(0)));
   });
@@ -152,7 +132,7 @@ test("a restore from a step keeps the output, and replaced details get a new one
     await run.step("first", () => 1);
     throw new Error("no");
   };
-  const job = await app.task("task", { schema: withId, maxFailures: 1 }, handler).post({}, { key: "k" });
+  const job = await app.task("task", { schema: withId, schemaOutput, maxFailures: 1 }, handler).post({}, { key: "k" });
   await board.runUntilIdle();
   await ask(`${pathOf(job)}/restore-steps`, { from_step: "first" });
   await board.runUntilIdle();
@@ -199,15 +179,28 @@ test("the 360th delay in a row trashes the job", async () => {
   }
 });
 
-test("another library's plain post that doesn't fit is trashed at its limit, and frees its group", async () => {
-  const { app, board } = setUp();
-  await ask(`${board.name}/groups/set`, { pattern: "*", order: "fifo" });
-  const task = app.task("task", { schema: schemaOf((input: number) => input.toFixed()) }, () => {});
-  const plain = await app.post("task", "text", { maxFailures: 1, group: "g", uuid: "3fa85f64-5717-4562-b3fc-2c963f3fa85f" });
-  const next = await task.post(7, { group: "g" });
-  await board.runUntilIdle();
-  await assert.rejects(plain.result({ timeout: 0 }), hasCode("job_failed", /don't fit/));
-  assert.equal(await next.result({ timeout: 0 }), null);
+for (const isStored of [true, false]) {
+  test(`a job that sleeps past its schema's demand ${isStored ? "goes on" : "is held, and told of the option"}`, async () => {
+    const { app, board, warnings } = setUp();
+    let now = 0;
+    const schema = schemaOf(({ at, text = "hello" }: { at: number; text?: string }) => {
+      assert.ok(at > now);
+      return { at: new Date(at), text };
+    });
+    const task = app.task("remind", { schema, ...(isStored && { schemaOutput }) }, async ({ at, text }, run) => {
+      now = 2000;
+      await run.sleep("until", at);
+      return [at.getTime(), text];
+    });
+    const job = await task.post({ at: 1000 });
+    await board.runUntilIdle();
+    if (isStored) assert.deepEqual([await job.result({ timeout: 0 }), warnings], [[1000, "hello"], []]);
+    else assert.match((await job.get()).held?.reason ?? "", /don't fit.*schemaOutput: "stored"/s);
+  });
+}
+
+test("a task refuses an unknown schemaOutput", () => {
+  assert.throws(() => setUp().app.task("mail", { schemaOutput: "first" as never }, () => {}), /must be/);
 });
 
 test("a post or child without a task keeps its hour if it doesn't fit", async () => {
@@ -215,7 +208,7 @@ test("a post or child without a task keeps its hour if it doesn't fit", async ()
   app.task("task", { schema: schemaOf(() => assert.fail()) }, () => {});
   const job = app.job("task", 1, { maxFailures: 1 });
   await app.task("caller", (_, run) => run.call("child", job)).post();
-  await app.post("task", 1, { maxFailures: 1 });
+  await app.post("task", 1, { maxFailures: 1, uuid: "3fa85f64-5717-4562-b3fc-2c963f3fa85f" });
   await app.postAll([job]);
   await board.runUntilIdle();
   const delayed = (await all(app.jobs({ name: "task" }))).filter(({ claims, failures }) => claims > 0 && failures === 0);

@@ -108,7 +108,7 @@ describe("on a test node", () => {
       runs++;
       return latch();
     };
-    const job = await app.task("deaf", { timeout: 1, maxRun: "1h", maxFailures: 2, backoff: 0 }, deaf).post();
+    const job = await app.task("deaf", { timeout: 1, maxFailures: 2, backoff: 0 }, deaf).post();
     await board.runUntilIdle();
     await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", /an earlier run/));
     assert.equal(runs, 1);
@@ -129,7 +129,7 @@ describe("on a test node", () => {
     const { app, board } = setUp();
     let charges = 0;
     const task = app.task("half", { backoff: 0 }, async (_, run) => {
-      const failing = run.step("flaky", () => assert.ok(run.job.failures > 0));
+      const failing = (async () => assert.ok(run.job.failures > 0))();
       const charge = async () => {
         await failing.catch(() => run.progress("a round trip later"));
         return ++charges;
@@ -179,7 +179,7 @@ describe("on a test node", () => {
   test("what a handler returns after its time limit isn't a result", async () => {
     const { app, board } = setUp();
     const job = await app
-      .task("late", { timeout: 1, maxRun: "1h", maxFailures: 1 }, (_, run) => once(run.signal, "abort").then(() => 7))
+      .task("late", { timeout: 1, maxFailures: 1 }, (_, run) => once(run.signal, "abort").then(() => 7))
       .post();
     await board.runUntilIdle();
     await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", /exceeded its timeout/));

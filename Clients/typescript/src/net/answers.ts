@@ -1,8 +1,9 @@
 // What a reply means, and what a call that has failed tells its caller.
 
-import { errorOf, hasCode, isDenied, isLoss, isTransient, JobboardError, withOutcome } from "../values/error.js";
+import { hasCode, isDenied, isLoss, isTransient, JobboardError, withOutcome } from "../values/error.js";
 import { parseJson } from "../values/json.js";
 import { noteStoredOutcomes } from "../values/stored-outcomes.js";
+import { refusalOf } from "./formats.js";
 import { isReply, type NoReply, type Reply } from "./http.js";
 import type { WireError, WireOutcome } from "./wire.js";
 
@@ -32,7 +33,7 @@ export function answerOf(url: string, reply: Reply | NoReply): object {
     return data;
   }
   const error = (data as { error?: WireError | null } | null | undefined)?.error;
-  if (typeof error?.code === "string") return errorOf(error);
+  if (typeof error?.code === "string") return refusalOf(error);
   if (reply.status === 413) {
     const message = `a proxy at ${url} has refused the request as too large`;
     return new JobboardError("too_large", message, { details: { reason: "proxy" } });
@@ -82,7 +83,7 @@ export function hadEffect(outcome: WireOutcome): boolean {
 /** The refusals of an exchange that a late copy could contradict, since nothing shows that the key is used up. */
 export function doubtfulRefusals({ key, wasRepeated, isReplayed }: Sent, outcomes: WireOutcome[] = []): WireError[] {
   if (key === undefined || !wasRepeated || isReplayed || outcomes.some(hadEffect)) return [];
-  return outcomes.flatMap(({ error }) => (error && !isLasting(errorOf(error)) ? [error] : []));
+  return outcomes.flatMap(({ error }) => (error && !isLasting(refusalOf(error)) ? [error] : []));
 }
 
 /** Another attempt may have an effect. A key shows that none has had one so far, but a refusal doesn't use it up. */

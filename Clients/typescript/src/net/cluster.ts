@@ -1,5 +1,4 @@
 import { randomUUID } from "node:crypto";
-import { refusesMark, unmarked } from "../guesses/index.js";
 import type { AppOptions, Logger } from "../options.js";
 import { toMilliseconds } from "../values/durations.js";
 import { variable } from "../values/environment.js";
@@ -8,6 +7,7 @@ import { after, backoff, now } from "../values/time.js";
 import { abortable, ignore, pause } from "../values/waiting.js";
 import { answerOf, areAllUntrusted, givenUp, isFinal, mayHaveActed, refusal } from "./answers.js";
 import { Credentials } from "./credentials.js";
+import { STEPS_VERSION } from "./formats.js";
 import { type History, isSettled, type Observation, Pin, parseHistory } from "./history.js";
 import { type Attempt, Connections, isReply, type NoReply, type Reply } from "./http.js";
 import { Nodes, parseUrls } from "./nodes.js";
@@ -21,8 +21,6 @@ const SURVEY_TIME = 1000;
 /** The least time that the remaining ones get once that is settled. */
 const SURVEY_GRACE = 50;
 const SURVEY_INTERVAL = 15_000;
-/** How long the mark of a default limit is left out after an older node has refused it. */
-const UNMARKED_TIME = 60_000;
 
 /** The cluster keeps keys with this prefix apart, so that they don't displace those that users give. */
 export function automaticKey(): string {
@@ -47,13 +45,10 @@ export interface Request {
   /** The caller can do without it, so it gets only one attempt. */
   isOptional?: boolean;
   claim?: ClaimRules;
-  /** It comes from a worker with a strict task. */
-  knowsStrict?: boolean | undefined;
   signal?: AbortSignal | undefined;
-  /** Set by `send`: an attempt may have had an effect without an answer; and the last attempt's address and status. */
+  /** Set by `send`: an attempt may have had an effect without an answer; and the last attempt's address. */
   wasRepeated?: boolean;
   url?: string;
-  status?: number;
   /** Set by `send`: the cluster has kept the answer under `key`. */
   isReplayed?: boolean;
   /**
@@ -75,7 +70,6 @@ export class Cluster {
   readonly #races: Races;
   #choosing: Promise<void> | undefined;
   #surveyedAt = 0;
-  #unmarkedUntil = -Infinity;
 
   constructor(options: AppOptions, log: Logger) {
     this.timeout = toMilliseconds(options.timeout ?? 10_000, "timeout");
@@ -88,11 +82,6 @@ export class Cluster {
 
   close(): void {
     this.connections.close();
-  }
-
-  /** A node has refused the mark of a default limit. */
-  omitMark(): void {
-    this.#unmarkedUntil = now() + UNMARKED_TIME;
   }
 
   /** Returns the answer's JSON, which is trusted to be an `Answer` of `wire.ts`. Tries all nodes in turn until the timeout. */
@@ -115,7 +104,6 @@ export class Cluster {
       const shortcut = request.url || wait || count === 1 ? undefined : this.#shortcut(began);
       const allowed = Math.max(Math.min(limit, end - began), 10);
       credentials.reload();
-      const mayBeMarked = began >= this.#unmarkedUntil;
       const token = credentials.token;
       const pinned = this.pin.history;
       const { attempt, reply, isOverdue } = await this.#race(shortcut ?? next ?? nodes.usual(began), request, wait, allowed);
@@ -135,11 +123,6 @@ export class Cluster {
       if (!(answer instanceof JobboardError)) return answer as Answer;
 
       const spent = now() - began;
-      if (mayBeMarked && refusesMark(answer)) {
-        this.omitMark();
-        end += spent;
-        continue;
-      }
       if (!isTransient(answer)) {
         if (request.hasLooseCopy && request.key !== undefined && !isDenied(answer)) {
           end += spent;
@@ -184,7 +167,6 @@ export class Cluster {
     request.hasLooseCopy = isInDoubt && !finish.attempt.isCopy && !request.wasRepeated;
     if (isInDoubt) request.wasRepeated = true;
     request.url = finish.attempt.url;
-    request.status = finish.reply.status;
     request.isReplayed = isReply(finish.reply) && finish.reply.isReplayed;
     return finish;
   }
@@ -199,14 +181,13 @@ export class Cluster {
     const { method, path, key, omitsExpect, signal } = request;
     const { token, caFile } = this.credentials;
     const headers: Record<string, string> = { Accept: "application/json", "Jobboard-Steps": "1" };
-    headers["Jobboard-Steps-Version"] = request.knowsStrict ? "3" : "2";
+    headers["Jobboard-Steps-Version"] = String(STEPS_VERSION);
     if (token) headers.Authorization = `Bearer ${token}`;
     if (key !== undefined) headers["Idempotency-Key"] = key;
     if (request.keepsRefusals) headers["Jobboard-Keep-Refusals"] = "1";
     if (kind !== "survey" && this.pin.history) headers["Jobboard-Cluster"] = this.pin.history.text;
     const target = method === "GET" ? path + queryText({ ...request.query, wait_ms: wait || undefined }) : path;
-    const text = typeof request.body === "function" ? request.body(wait, isCopy) : request.body;
-    const body = text && now() < this.#unmarkedUntil ? unmarked(text) : text;
+    const body = typeof request.body === "function" ? request.body(wait, isCopy) : request.body;
     if (!wait && !isCopy) this.nodes.asked(url, now());
     const progress = new Progress(now(), wait, limit, request.claim?.overtime);
     const ca = caFile?.content;

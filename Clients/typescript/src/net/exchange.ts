@@ -1,12 +1,12 @@
 // Posts, signals, claims and endings are the operations of exchanges, which the cluster applies once however often they are sent.
 
 import { clearImmediate, setImmediate } from "node:timers";
-import { MARK, refusesMark, unmarked } from "../guesses/index.js";
-import { errorOf, hasCode, isTransient, JobboardError } from "../values/error.js";
+import { hasCode, isTransient, JobboardError } from "../values/error.js";
 import { after, backoff, now } from "../values/time.js";
 import { ignore } from "../values/waiting.js";
 import { doubtfulRefusals, hadEffect, isOfProxy } from "./answers.js";
 import { automaticKey, type Cluster, type Request } from "./cluster.js";
+import { refusalOf, tooOld } from "./formats.js";
 import { Numbering, type Sequence } from "./numbering.js";
 import { Operation, type Receiver, Repeat } from "./operation.js";
 import type { Answers, WireOutcome } from "./wire.js";
@@ -23,8 +23,6 @@ const MAX_IN_FLIGHT = 8;
 
 /** Lets concurrent operations share requests. One that has no company is sent at once. */
 export class Exchange {
-  /** Its worker has a strict task. */
-  knowsStrict = false;
   readonly #cluster: Cluster;
   /** The members that are the same in each request. */
   readonly #defaults: string;
@@ -135,7 +133,7 @@ export class Exchange {
 
   async #send(batch: Operation[]): Promise<void> {
     const controller = new AbortController();
-    const request: Request = { method: "POST", path: PATH, knowsStrict: this.knowsStrict, signal: controller.signal };
+    const request: Request = { method: "POST", path: PATH, signal: controller.signal };
     const sent = performance.now();
     const end = this.#deadline(batch[0] as Operation);
     let callers = batch.length;
@@ -220,17 +218,10 @@ export class Exchange {
         operation.receiver?.resolve(outcome);
         continue;
       }
-      const error = errorOf(outcome.error);
+      const error = refusalOf(outcome.error);
       const hasTime = now() + 100 < this.#deadline(operation);
-      const isOfOlderNode = operation.text.includes(MARK) && refusesMark(error);
-      if (isOfOlderNode) {
-        this.#cluster.omitMark();
-        operation.text = unmarked(operation.text);
-      }
-      // An older node refuses the mark without asking whether a newer one has applied the operation.
-      const mayBeSecond = wasRepeated && (!isRecognised || isOfOlderNode);
-      operation.wasRepeated ||= mayBeSecond || (isTransient(error) && error.outcome !== "not_applied");
-      if ((error.details.reason === "exchange_full" || isOfOlderNode) && operation.mayRepeat) leftOver.push(operation);
+      operation.wasRepeated ||= (wasRepeated && !isRecognised) || (isTransient(error) && error.outcome !== "not_applied");
+      if (error.details.reason === "exchange_full" && operation.mayRepeat) leftOver.push(operation);
       else if (isTransient(error) && operation.mayRepeat && hasTime) refused.push(operation);
       else operation.fail(error);
     }
@@ -242,12 +233,11 @@ export class Exchange {
   #refused(batch: Operation[], error: unknown, request: Request, isForgotten: boolean): void {
     // Every copy was refused, perhaps for a single operation.
     const isMalformed = !isForgotten && hasCode(error, "invalid_argument", "too_large");
-    const isTooOld = hasCode(error, "unsupported", "not_found");
     const again: Operation[] = [];
     for (const operation of batch) {
       operation.wasRepeated ||= request.wasRepeated === true && !isMalformed;
       operation.isAlone ||= isMalformed;
-      if (isTooOld) operation.fail(tooOld(request));
+      if (hasCode(error, "not_found")) operation.fail(lackOfRoute(request));
       else if (isForgotten ? operation.mayRepeat : isMalformed && batch.length > 1) again.push(operation);
       else if (!isForgotten) operation.fail(error);
       else operation.fail(new JobboardError("unavailable", "the answer was lost, and the cluster can no longer repeat it"));
@@ -270,13 +260,8 @@ function mayHaveSkippedLog(outcomes: WireOutcome[] = []): boolean {
   return outcomes.some((outcome) => outcome.error) || !outcomes.some(hadEffect);
 }
 
-function tooOld({ url = "", status }: Request): JobboardError {
-  const doubt =
-    status === 404 && new URL(url).pathname !== "/"
-      ? `${url} has no route ${PATH}, so check the URL's path. If it is right, `
-      : "";
-  const advice = "upgrade all nodes, then run 'jobboard upgrade finalize'";
-  return new JobboardError("unsupported", `${doubt}this library needs a cluster of format 4: ${advice}`);
+function lackOfRoute({ url = "" }: Request): JobboardError {
+  return tooOld(new URL(url).pathname === "/" ? "" : `${url} has no route ${PATH}, so check the URL's path. If it is right, `);
 }
 
 /** A number whose copy was refused for certain may stay refused, so only a true retry keeps it. */

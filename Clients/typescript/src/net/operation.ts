@@ -35,7 +35,7 @@ export class Operation {
 
   /** `receiver` becomes undefined when its caller gives up. */
   constructor(
-    public text: string,
+    readonly text: string,
     readonly repeat: Repeat,
     public receiver: Receiver | undefined,
   ) {}

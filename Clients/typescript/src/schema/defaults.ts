@@ -1,5 +1,5 @@
-// The defaults in a schema's output. An asynchronous schema may also look up rows or secrets, which must be neither stored nor
-// out of date. A default differs from those in that the schema has looked for it in the details.
+// Finds the defaults in an asynchronous schema's output, for the jobs that have stored those alone. Unlike a row that the schema
+// looks up, a default is a member that it has looked for in the details.
 
 import { isRecord } from "../values/json.js";
 
@@ -36,10 +36,10 @@ function mapAdded(output: unknown, details: unknown, change: (path: string, valu
 }
 
 /** The members that the output has and the details lack, by their paths. */
-export function addedMembers(output: unknown, details: unknown, only?: Set<string>): Members {
+export function addedMembers(output: unknown, details: unknown, only: Set<string>): Members {
   const added: [string, unknown][] = [];
   mapAdded(output, details, (path, value) => {
-    if (value !== undefined && (!only || only.has(path))) added.push([path, value]);
+    if (value !== undefined && only.has(path)) added.push([path, value]);
     return value;
   });
   return Object.fromEntries(added);

@@ -5,7 +5,6 @@
 
 import { Buffer } from "node:buffer";
 import { inspect, isDeepStrictEqual, types } from "node:util";
-import { canCopy } from "../guesses/index.js";
 import { digestOfText } from "../values/digest.js";
 import { kindOf } from "../values/kinds.js";
 
@@ -35,9 +34,9 @@ const MAX_DEPTH = 60;
 const MAX_VALUES = 500_000;
 
 const isObject = (value: unknown): value is object => typeof value === "object" && value !== null;
-export const itemsOf = (value: unknown): unknown[] =>
+const itemsOf = (value: unknown): unknown[] =>
   Array.isArray(value) || types.isMap(value) || types.isSet(value) ? [...value] : [];
-export const memberOf = (value: unknown, key: string) =>
+const memberOf = (value: unknown, key: string) =>
   isObject(value) && Object.hasOwn(value, key) ? (value as Members)[key] : undefined;
 const within = ({ input, twin }: Place, key: string): Place => ({ input: memberOf(input, key), twin: memberOf(twin, key) });
 const listed = ({ input, twin }: Place): Place => ({ input, twin: itemsOf(twin) });
@@ -65,30 +64,15 @@ function fingerprint(value: object): string {
   }
 }
 
-/** Whether the value only repeats or converts its input, so that it can't vary. */
-export function isDerived(value: unknown, input: unknown, twin?: unknown): boolean {
-  if (value === input || isShared(value, twin)) return true;
-  if (value === undefined || value === null) return input === undefined || input === null;
-  if (input === undefined || input === null) return false;
-  const kind = kindOf(value);
-  if (kind === "Array" || kind === "Set" || kind === "Map") {
-    const items = itemsOf(value);
-    const twins = itemsOf(twin);
-    const inputs = kind === "Map" && kindOf(input) === "Object" ? Object.entries(input) : input;
-    return (
-      Array.isArray(inputs) && inputs.length === items.length && items.every((item, at) => isDerived(item, inputs[at], twins[at]))
-    );
+/** Whether an instance is no more than its class and its properties. Stored notes of instances were made by this rule. */
+function canCopy(value: object): boolean {
+  if (Object.entries(value).some(([key, member]) => typeof member === "function" && key !== "constructor")) return false;
+  for (let each = Object.getPrototypeOf(value); Object.getPrototypeOf(each); each = Object.getPrototypeOf(each)) {
+    // Private fields, also as compilers rewrite them.
+    if (Object.hasOwn(each, "constructor") && /#[\w$]|_(class)?private|\[native code\]/i.test(String(each.constructor)))
+      return false;
   }
-  if (kind === "Object") {
-    const isMemberDerived = (key: string) => isDerived((value as Members)[key], memberOf(input, key), memberOf(twin, key));
-    return kindOf(input) === "Object" && Object.keys(value).every(isMemberDerived);
-  }
-  if (isObject(input)) return false;
-  const text = String(input);
-  if (kind === "Date") return (value as Date).getTime() === new Date(input as string).getTime();
-  if (kind === "string")
-    return [text, text.trim()].some((each) => [each, each.toLowerCase(), each.toUpperCase()].includes(value as string));
-  return kind === "number" ? value === Number(input) : kind !== "instance" && String(value) === text;
+  return true;
 }
 
 /** Throws if the value is too large. */

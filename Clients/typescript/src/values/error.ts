@@ -64,7 +64,6 @@ export function isError(value: unknown): value is Error {
   return value instanceof Error || types.isNativeError(value);
 }
 
-/** Reads the member `error` of an answer. */
 export function errorOf(error: { code: ErrorCode; message?: string; outcome?: Outcome }): JobboardError {
   const { code, message = code, outcome = "unknown", ...details } = error;
   return new JobboardError(code, message, { outcome, details });

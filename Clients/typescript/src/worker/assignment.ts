@@ -4,9 +4,10 @@ import type { Rules } from "../rules.js";
 import { hasCode, isLoss, JobboardError } from "../values/error.js";
 import { encode } from "../values/json.js";
 import { messageOf, shown } from "../values/text.js";
-import { type ClaimedJob, hasFormatFive, hasFormatSix, UNKNOWN_DELAY } from "../workflow/core/claimed-job.js";
+import { type ClaimedJob, UNKNOWN_DELAY } from "../workflow/core/claimed-job.js";
 import type { Journal } from "../workflow/core/journal.js";
 import { type NewStep, newStep, recordMembers } from "../workflow/core/steps.js";
+import { missingMark } from "../workflow/core/unrecorded-errors.js";
 import type { Host } from "../workflow/host.js";
 import { type Action, Work } from "./core/actions.js";
 import type { WorkerCore } from "./core/core.js";
@@ -17,8 +18,6 @@ import type { Claim, Ledger } from "./ledger.js";
 import type { Observer, Surroundings } from "./observer.js";
 import type { Session } from "./session.js";
 import type { WindUps } from "./wind-ups.js";
-
-export const UPGRADE = "upgrade all nodes and run 'jobboard upgrade finalize'";
 
 /** What an assignment needs of its worker. */
 export interface WorkerCallbacks extends Surroundings {
@@ -32,7 +31,6 @@ export interface WorkerCallbacks extends Surroundings {
 
 /** The shell's side of one claim: its run, its reports and its entry in the ledger. */
 export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Receiver {
-  readonly isStrict: boolean;
   readonly #worker: WorkerCallbacks;
   readonly #ledger: Ledger;
   #execution: Execution | undefined;
@@ -40,14 +38,13 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   /** Why the job may have been cancelled without an ending of ours, and whether the cluster has been told of the run's end. */
   #doubt: "lost" | "stopped" | undefined;
   #isWoundUp = false;
-  /** What a strict child has returned, as a JSON member. If it was cancelled meanwhile, its caller must still learn of that. */
+  /** What a child has returned, as a JSON member. If it was cancelled meanwhile, its caller must still learn of that. */
   #result = "";
 
   constructor(worker: WorkerCallbacks, { ledger, isLive }: Session, job: ClaimedJob) {
     super(job, job.gone === true || !isLive || !ledger.admits(job.fence));
     const outcomeStart = startOfOutcomeStep(job);
     this.outcomeAge = outcomeStart === undefined ? undefined : Date.now() - Date.parse(outcomeStart);
-    this.isStrict = job.strict === "required" || worker.tasks.get(job.name)?.strict === true;
     this.#worker = worker;
     this.#ledger = ledger;
     if (!this.isVoid) ledger.claims.set(job.fence, this);
@@ -71,12 +68,13 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   }
 
   report(ending: Ending): void {
-    this.#worker.exchange.submit(operationOf(this.job, ending, this.isStrict), Repeat.Fenced, this);
+    const marked = ending.action === "hold" ? { ...ending, steps: [...missingMark(this.job), ...ending.steps] } : ending;
+    this.#worker.exchange.submit(operationOf(this.job, marked), Repeat.Fenced, this);
   }
 
   keep(ending: Consume, isInStep: boolean): void {
     const request = isInStep
-      ? operation(this.job, "record", recordMembers([outcomeStep(ending)], this.job.board), this.isStrict)
+      ? operation(this.job, "record", recordMembers([outcomeStep(ending)], this.job.board))
       : operation(this.job, "extend", `,"checkpoint":${withOutcome(ending)}`);
     this.#worker.exchange.submit(request, Repeat.Fenced, {
       resolve: () => this.#worker.tell((core, now) => core.kept(this, undefined, now)),
@@ -128,9 +126,7 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     } catch (thrown) {
       if (host.abortReason) throw host.abortReason;
       const error = asOwn(thrown);
-      const isTooOld = hasCode(error, "unsupported", "invalid_argument");
-      const problem = isTooOld ? `needs format 6; ${UPGRADE}` : `was refused: ${error.message}`;
-      this.#worker.complainOnce(`atMostOnce ${isTooOld || error.code}`, `can't start ${this.job.name}: atMostOnce ${problem}`);
+      this.#worker.complainOnce(error.code, `can't start ${this.job.name}: atMostOnce was refused: ${error.message}`);
       handBack(error, UNKNOWN_DELAY);
       throw error;
     } finally {
@@ -148,7 +144,7 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   }
 
   finished(ending: Ending, journal?: Journal, value?: unknown): void {
-    if (ending.action === "consume" && this.isStrict && this.job.called_by) this.#result = `,"result":${encode(value, "it")}`;
+    if (ending.action === "consume" && this.job.called_by) this.#result = `,"result":${encode(value, "it")}`;
     this.#execution = undefined;
     this.#journal = journal;
     if (this.#doubt) this.#windUp(this.#doubt);
@@ -169,7 +165,7 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
 
   async recordLate(steps: readonly NewStep[]): Promise<boolean> {
     const results = steps.filter(({ known }) => known.kind === "value");
-    if (results.length === 0 || !hasFormatFive(this.job)) return false;
+    if (results.length === 0) return false;
     const send = (list: NewStep[]) => this.#worker.windUps.send(this.job, recordMembers(list, this.job.board));
     try {
       return await send(results).then(
@@ -190,15 +186,12 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   /** Lets the compensation or the restore of a cancelled job go ahead, once this run is over. */
   #windUp(doubt: "lost" | "stopped"): void {
     this.#doubt = doubt;
-    if (this.#execution || this.#isWoundUp || !hasFormatFive(this.job)) return;
+    if (this.#execution || this.#isWoundUp) return;
     this.#isWoundUp = true;
-    const { on_trash: hook, called_by: caller, steps } = this.job;
-    // The cluster counts on a worker with a strict task to report the end of every run.
-    if (hook || caller || steps?.length || this.#journal || hasFormatSix(this.job))
-      this.#worker.windUps.ended(this.job, doubt === "stopped", this.#result);
+    this.#worker.windUps.ended(this.job, doubt === "stopped", this.#result);
   }
 
-  /** `reported`: how many the cluster has found in the inbox, which it says only in format 5. */
+  /** `reported`: how many the cluster has found in the inbox. */
   #warnOfSignals(reported: number): void {
     if (!this.#journal && !this.job.signals && !reported) return;
     const inbox = Math.max(reported, (this.#journal?.inbox ?? this.job.signals ?? []).length);

@@ -8,10 +8,11 @@ import { Task } from "../task.js";
 import type { Duration } from "../values/durations.js";
 import { invalid, withFinalErrors } from "../values/error.js";
 import { encode, parseJson } from "../values/json.js";
-import { checkedName, checkKeys, shown } from "../values/text.js";
+import { checkKeys, shown } from "../values/text.js";
 import type { ChildOptions, Wait, Winner } from "../wait.js";
 import type { Children } from "../workflow/arguments.js";
 import type { CheckpointWriter } from "../workflow/checkpoint-writer.js";
+import { checkedStepName } from "../workflow/core/step-errors.js";
 import type { Host } from "../workflow/host.js";
 import type { Workflow } from "../workflow/workflow.js";
 
@@ -121,7 +122,7 @@ export class Context implements Run {
   }
 
   waitFor<Value>(name: string, options: WaitOptions = {}): Promise<Value> {
-    return this.#execution.workflow.waitFor(name, options) as Promise<Value>;
+    return this.#given(this.#execution.workflow.waitFor(name, options)) as Promise<Value>;
   }
 
   call<Result>(name: string, what: unknown, third?: unknown, fourth?: unknown): Promise<Result> {
@@ -137,7 +138,7 @@ export class Context implements Run {
   callAll<Results>(name: string, jobs: readonly NewJob[], options: ChildOptions = {}): Promise<Results> {
     const plan = (): Children => {
       checkKeys(options, ["detach"]);
-      checkedName(name, "a step's name");
+      checkedStepName(name);
       if (!Array.isArray(jobs)) throw invalid(`callAll takes an array of jobs; got ${shown(jobs)}`);
       return [(position) => `${name}[${position}]`, Array.from(jobs, checkedJob), options.detach, name];
     };

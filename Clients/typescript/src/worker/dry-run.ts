@@ -10,9 +10,10 @@ import { final, hasCode, invalid } from "../values/error.js";
 import { parseJson } from "../values/json.js";
 import { checkKeys, messageOf, shown } from "../values/text.js";
 import { abortable, ignore } from "../values/waiting.js";
-import type { ClaimedJob } from "../workflow/core/claimed-job.js";
+import { type ClaimedJob, hasSteps } from "../workflow/core/claimed-job.js";
 import { stepsBehind } from "../workflow/core/step-errors.js";
 import { isInternal } from "../workflow/core/steps.js";
+import type { Write } from "../writes.js";
 import type { Ending } from "./endings.js";
 import { Execution } from "./execution.js";
 import type { Observer } from "./observer.js";
@@ -50,7 +51,8 @@ class DryRun extends Execution {
     }
   }
 
-  protected override checkWrite(): void {
+  protected override checkWrite(write: Write): void {
+    super.checkWrite(write);
     throw this.refusal;
   }
 }
@@ -86,7 +88,6 @@ function reasonToHold(job: WireJob, rules: Rules, link: Link, isLive: boolean): 
       run.suspend();
     };
     const observer: Observer = {
-      isStrict: true,
       failures: 0,
       claimedAt: Infinity,
       markLast: async () => {},
@@ -106,7 +107,7 @@ function reasonToHold(job: WireJob, rules: Rules, link: Link, isLive: boolean): 
       },
     };
     const around = { link, exchange: link.exchange, middleware: [], skipped: {}, isStopping: true };
-    const claimed = { ...job, fence: job.fence ?? 0, steps_version: 3, called_by: null } as ClaimedJob;
+    const claimed = { ...job, fence: job.fence ?? 0, called_by: null } as ClaimedJob;
     const run = new DryRun(around, claimed, { ...rules, timeout: rules.timeout ?? TIMEOUT }, observer);
     Object.assign(run, { isLive, onUnreadable: giveUp });
     run.start();
@@ -130,7 +131,7 @@ async function* onBoards(app: ServedApp, { boards, signal }: CheckOptions): Asyn
   for (const board of new Set((boards ?? [...tasks.values()].map((task) => task.board)).map((name) => link.board(name)))) {
     const path = `/v1/boards/${board}/jobs`;
     for await (const job of link.list<Job>(path, "jobs", {}, signal)) {
-      if (!job.omittedSteps || !strictRules(app, job)) continue;
+      if (!(job.omittedSteps || job.checkpoint) || !tasks.has(job.name)) continue;
       try {
         yield await link.send<WireJob>({ method: "GET", path: `${path}/${job.uuid}`, signal });
       } catch (error) {
@@ -140,19 +141,14 @@ async function* onBoards(app: ServedApp, { boards, signal }: CheckOptions): Asyn
   }
 }
 
-function strictRules({ tasks }: ServedApp, job: Pick<WireJob, "name" | "strict">): Rules | undefined {
-  const rules = tasks.get(job.name ?? "");
-  return rules?.strict || job.strict === "required" ? rules : undefined;
-}
-
 export async function check(app: ServedApp, options: CheckOptions): Promise<Finding[]> {
   const { jobs, boards, signal } = checkKeys(options, ["boards", "jobs", "signal"]);
   if (app.tasks.size === 0) throw invalid("the app has no task with a handler; define or import the tasks before check()");
   if (boards !== undefined && (jobs !== undefined || !Array.isArray(boards))) throw invalid("pass an array of boards, or jobs");
   const findings: Finding[] = [];
   for await (const job of jobs === undefined ? onBoards(app, options) : listed(jobs)) {
-    const rules = strictRules(app, job);
-    if (!rules || !job.steps?.length || job.state === "COMPLETE" || job.state === "TRASHED") continue;
+    const rules = app.tasks.get(job.name ?? "");
+    if (!rules || !(job.steps?.length || hasSteps(job)) || job.state === "COMPLETE" || job.state === "TRASHED") continue;
     const reason = await abortable(reasonToHold(job, rules, app.link, jobs === undefined), signal);
     if (reason !== undefined) findings.push({ uuid: job.uuid, name: job.name as string, reason });
   }

@@ -6,7 +6,10 @@ import type { FailureLog, Rules } from "../rules.js";
 import { hasCode, isFinal, type JobboardError } from "../values/error.js";
 import { encode, members } from "../values/json.js";
 import { describe, failureText, messageOf } from "../values/text.js";
+import type { Replay } from "../workflow/core/replay.js";
+import { misuseBehind } from "../workflow/core/step-errors.js";
 import { type Continue, type Hold, isRace, MAX_AT_ONCE, recordMembers, type Suspend } from "../workflow/core/steps.js";
+import { uncaught } from "../workflow/core/unrecorded-errors.js";
 import type { Fate } from "../workflow/host.js";
 import type { ClaimName } from "./ledger.js";
 
@@ -58,24 +61,18 @@ export function consume(
 }
 
 /** An operation on a claim. `rest`: its other members as JSON, each after a comma. */
-export function operation({ board, uuid, fence }: ClaimName, action: string, rest: string, isStrict = false): string {
-  const mark = isStrict && (action === "record" || action === "continue") ? ',"strict":true' : "";
+export function operation({ board, uuid, fence }: ClaimName, action: string, rest: string): string {
+  const mark = action === "record" || action === "continue" ? ',"strict":true' : "";
   return `{"action":"${action}","board":"${board}","uuid":"${uuid}","fence":${fence}${mark}${rest}}`;
 }
 
-export function operationOf(claim: ClaimName, ending: Ending, isStrict = false): string {
-  if (ending.action === "consume" || ending.action === "continue")
-    return operation(claim, ending.action, ending.members, isStrict);
+export function operationOf(claim: ClaimName, ending: Ending): string {
+  if (ending.action === "consume" || ending.action === "continue") return operation(claim, ending.action, ending.members);
   if (ending.action === "hold")
-    return operation(
-      claim,
-      "record",
-      recordMembers(ending.steps, claim.board) + members({ hold: failureText(ending.reason) }),
-      true,
-    );
+    return operation(claim, "record", recordMembers(ending.steps, claim.board) + members({ hold: failureText(ending.reason) }));
   if (ending.action !== "record") return operation(claim, ending.action, members({ ...ending, action: undefined }));
   const suspend = { [ending.needsAll ? "all" : "any"]: ending.names };
-  return operation(claim, "record", recordMembers(ending.steps, claim.board) + members({ suspend }), isStrict);
+  return operation(claim, "record", recordMembers(ending.steps, claim.board) + members({ suspend }));
 }
 
 /** A follow-up, and its JSON. */
@@ -118,11 +115,18 @@ export function asLast(ending: Ending): Ending {
   return trash(ending.failure ?? "the task asked to run again, but it has atMostOnce");
 }
 
-/** `isLastAttempt`: a failure would reach the job's limit. */
-export function fateOf(ending: Ending, isLastAttempt: boolean): Fate {
-  if (ending.action !== "abandon") return ending.action === "consume" ? "result" : "trash";
-  if (!ending.failure) return "retry";
-  return isLastAttempt ? "trash" : "failure";
+/** The hold for what a handler has thrown, if a deployment can still save its job. */
+export function holdFor(error: unknown, { journal, failedStep, hasSteps }: Replay): Hold | undefined {
+  if (error instanceof Reject || error instanceof Retry) return undefined;
+  const misuse = hasSteps ? misuseBehind(error) : undefined;
+  if (misuse) return { action: "hold", reason: misuse.message, steps: [] };
+  if (!journal.lacksErrors || failedStep === undefined) return undefined;
+  return { action: "hold", reason: uncaught(failedStep, messageOf(error)), steps: [] };
+}
+
+export function fateOf(ending: Ending): Fate {
+  if (ending.action === "consume") return "result";
+  return ending.action === "trash" || (ending.action === "abandon" && ending.failure) ? "failure" : "retry";
 }
 
 const childrenOf = (ending: Ending) => (ending.action === "record" ? ending.steps.filter((step) => step.board) : []);
@@ -135,7 +139,7 @@ export function isPostponedBy(ending: Ending, error: JobboardError): boolean {
   );
 }
 
-/** The `onTrash` job of an earlier child must end before a strict job calls another, or continues. */
+/** The `onTrash` job of an earlier child must end before a job calls another, or continues. */
 export const isCompensating = (error: JobboardError): boolean =>
   error.code === "unclaimable" && error.details.reason === "compensating";
 

@@ -19,22 +19,21 @@ import { TimeLimit } from "../workflow/time-limit.js";
 import { Workflow } from "../workflow/workflow.js";
 import { type Write, writeGuard } from "../writes.js";
 import { Context } from "./context.js";
-import { abandon, type Ending, endingFor, endingWith, type FollowUp, fateOf, operation, trash } from "./endings.js";
+import { abandon, type Ending, endingFor, endingWith, type FollowUp, fateOf, holdFor, operation, trash } from "./endings.js";
 import { followUpOf, NO_FOLLOW_UPS } from "./follow-ups.js";
 import { keepTrying } from "./keep-trying.js";
 import { throughMiddleware } from "./middleware.js";
 import type { Observer, Surroundings } from "./observer.js";
 import { mayBeCompensated } from "./wind-ups.js";
-import { checkWrite, needsAdvice } from "./write-rules.js";
+import { checkWrite, type Effect, outsideStep } from "./write-rules.js";
 
-/** Open steps get this long after the handler has failed or raced them. They may be waiting for the part that has failed. */
+/** Open steps get this long after the handler has failed. They may be waiting for the part that has failed. */
 const STEP_GRACE = 60_000;
 
 /** One run of a job's handler, up to the choice of its ending. Most jobs use little of it, so its parts are made on demand. */
 export class Execution implements Host {
   readonly claimed: ClaimedJob;
   readonly rules: Rules;
-  readonly isStrict: boolean;
   limit: TimeLimit | undefined;
   abortReason: Error | undefined;
   isPastHandler = false;
@@ -44,7 +43,8 @@ export class Execution implements Host {
   #controller: AbortController | undefined;
   #steps: Workflow | undefined;
   #checkpoints: CheckpointWriter | undefined;
-  #whyGivenUp: Error | undefined;
+  /** What the handler has done outside a step, as a plain task. */
+  #effect: Effect | undefined;
   #followUps: FollowUp[] | undefined;
   #isInMiddleware = false;
   #hasReturned = false;
@@ -57,7 +57,6 @@ export class Execution implements Host {
     this.#around = around;
     this.claimed = claimed;
     this.rules = rules;
-    this.isStrict = observer.isStrict;
     this.#observer = observer;
   }
 
@@ -140,7 +139,7 @@ export class Execution implements Host {
   }
 
   write(action: string, members: string, waitsForRoom = true): Promise<unknown> {
-    const text = operation(this.claimed, action, members, this.isStrict);
+    const text = operation(this.claimed, action, members);
     return keepTrying(() => this.#around.exchange.perform(text, Repeat.Fenced), this, this.#observer, waitsForRoom);
   }
 
@@ -166,7 +165,7 @@ export class Execution implements Host {
   }
 
   timeUntil(share: number): number {
-    const limit = Math.min((!this.isStrict && this.rules.timeout) || Infinity, this.claimed.max_run_ms || Infinity);
+    const limit = this.claimed.max_run_ms || Infinity;
     return this.#observer.claimedAt + share * limit - performance.now();
   }
 
@@ -182,10 +181,6 @@ export class Execution implements Host {
     this.link.log.error(`${this.claimed.name} ${this.claimed.uuid} ${message}: ${describe(error)}`);
   }
 
-  suggestStrict(problem: string): void {
-    if (needsAdvice(this.rules)) this.warn(`${problem}; the option strict prevents this`);
-  }
-
   fail(error: unknown): void {
     const verdict = abandon({ failure: describe(error), delay_ms: this.rules.delay(this.failures, error, this) });
     this.#observer.timedOut(verdict, new JobboardError("claim_lost", `the run can't go on: ${messageOf(error)}`));
@@ -197,7 +192,14 @@ export class Execution implements Host {
 
   /** The handler is about to write through an app. */
   protected checkWrite(write: Write): void {
-    checkWrite(write, this, this.#steps);
+    this.#effect = checkWrite(write, this, this.#steps) ?? this.#effect;
+  }
+
+  beginWorkflow(): void {
+    if (!this.#effect) return;
+    const error = outsideStep(this.#effect);
+    this.#observer.timedOut(trash(`the task has asked for a step or wait after its ${this.#effect}: ${error.message}`), error);
+    throw error;
   }
 
   unawaited(what: string): void {
@@ -209,15 +211,6 @@ export class Execution implements Host {
     // A branch that the handler has left behind just stops. Middleware that did so would hold the job forever.
     if (!this.#isInMiddleware) return new Promise(ignore);
     return Promise.reject(final(invalid("no step or wait can begin after the handler has ended")));
-  }
-
-  heldUp(): void {
-    this.#cancelGrace();
-    this.#cancelGrace = afterRealTime(STEP_GRACE, () => {
-      // The race may belong to another branch, which still needs the step.
-      for (const { name, isRaced } of this.workflow.steps.open)
-        if (isRaced) this.warn(`can't be suspended while the step ${shown(name)} is open; a race doesn't end a step`);
-    });
   }
 
   suspend(): void {
@@ -251,10 +244,8 @@ export class Execution implements Host {
   #invoke(): void {
     const { handler, schema, atMostOnce } = this.rules;
     const own = this.claimed.details;
-    // The guard slows down promises, so other runs go without it.
-    const guard = this.isStrict || this.claimed.steps?.length ? (write: Write) => this.checkWrite(write) : undefined;
-    const call = (details: unknown) =>
-      guard ? writeGuard.run(guard, () => handler?.(details, this.#run)) : handler?.(details, this.#run);
+    const guard = (write: Write) => this.checkWrite(write);
+    const call = (details: unknown) => writeGuard.run(guard, () => handler?.(details, this.#run));
     try {
       let ready = schema && checkedDetails(this, schema, this.rules);
       // The mark comes last, since a job whose details don't fit may return to the board.
@@ -301,7 +292,7 @@ export class Execution implements Host {
     if (this.isBusy) {
       // The next run would do the open steps a second time.
       this.#cancelGrace();
-      this.#cancelGrace = afterRealTime(STEP_GRACE, () => this.#giveUp(hasSucceeded, value));
+      this.#cancelGrace = afterRealTime(STEP_GRACE, () => this.#onOverdue(hasSucceeded, value));
       this.#onIdle = () => {
         this.#onIdle = undefined;
         this.#cancelGrace();
@@ -311,7 +302,6 @@ export class Execution implements Host {
       return;
     }
     this.cancelTimers();
-    if (this.#whyGivenUp) this.abort(this.#whyGivenUp);
     const steps = this.#steps;
     const finish = (ending: Ending = abandon({ unstarted: true })) =>
       this.#observer.finished(ending, steps?.replay.journal, value);
@@ -320,28 +310,22 @@ export class Execution implements Host {
       void steps.parking.ending().then(finish);
     else {
       const ending = this.#endingOf(hasSucceeded, value);
-      const fate = fateOf(ending, this.failures + 1 >= (this.claimed.max_failures || Infinity));
-      void steps.prepare(fate, hasSucceeded ? undefined : value).then(() => finish(ending));
+      void steps.prepare(fateOf(ending), hasSucceeded ? undefined : value).then(() => finish(ending));
     }
   }
 
-  /** Stops waiting for the steps that the handler has raced. After a failure, the others are told to end. */
-  #giveUp(hasSucceeded: boolean, value: unknown): void {
+  /** After a failure, the steps that are still open are told to end. */
+  #onOverdue(hasSucceeded: boolean, value: unknown): void {
     const how = hasSucceeded ? "returned" : "failed";
     const reason = new JobboardError("timeout", `the handler has ${how}, and its open steps have not ended`);
-    for (const step of this.#steps?.steps.open ?? []) {
-      const what = `the step ${shown(step.name)}, ${STEP_GRACE / 1000} s after its handler has ${how}`;
-      if (step.isRaced) {
-        this.#whyGivenUp = reason;
-        step.giveUp(reason);
-      }
-      this.warn(step.isGivenUp ? `gives up ${what}` : `is still waiting for ${what}`);
-    }
+    for (const { name } of this.#steps?.steps.open ?? [])
+      this.warn(`is still waiting for the step ${shown(name)}, ${STEP_GRACE / 1000} s after its handler has ${how}`);
     if (!hasSucceeded && !this.#steps?.replay.hold) this.#observer.timedOut(this.#endingOf(false, value), reason);
   }
 
   #endingOf(hasSucceeded: boolean, value: unknown): Ending {
-    if (!hasSucceeded) return endingFor(value, this.rules, this.failures, this);
+    if (!hasSucceeded)
+      return (this.#steps && holdFor(value, this.#steps.replay)) ?? endingFor(value, this.rules, this.failures, this);
     if (this.#steps?.replay.hasWaits) this.unawaited("a sleep, wait or call");
     return endingWith(value, this.#followUps);
   }

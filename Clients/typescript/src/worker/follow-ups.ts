@@ -1,7 +1,6 @@
 import type { NewJob } from "../new-job.js";
 import { invalid } from "../values/error.js";
 import { shown } from "../values/text.js";
-import { encodedFor } from "../workflow/encoding.js";
 import type { Host } from "../workflow/host.js";
 import type { Workflow } from "../workflow/workflow.js";
 import type { FollowUp } from "./endings.js";
@@ -20,5 +19,5 @@ export function followUpOf(job: NewJob, count: number, host: Host, workflow: Wor
   if (workflow?.replay.next !== undefined) throw invalid(NO_FOLLOW_UPS);
   if (count === MAX_FOLLOW_UPS)
     host.warn(`has over ${MAX_FOLLOW_UPS} follow-ups, which the cluster will refuse after the run; post a batch instead`);
-  return { job, text: encodedFor(host.claimed, job, undefined, host.trace()) };
+  return { job, text: job.encode(undefined, host.trace()) };
 }

@@ -20,8 +20,6 @@ export interface Surroundings {
 }
 
 export interface Observer {
-  /** Whether the run follows the rules of strict apps. */
-  readonly isStrict: boolean;
   /** The failures that count towards the job's limit and backoff. */
   readonly failures: number;
   /** By `performance.now`. */

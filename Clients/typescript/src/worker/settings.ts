@@ -21,7 +21,6 @@ export interface ServedApp {
 export interface WorkerSettings {
   readonly concurrency: number;
   readonly boards: readonly { board: string; weight: number | undefined }[];
-  /** Unset for a single board, since older nodes refuse the key. */
   readonly inOrder: true | undefined;
   readonly who: string | undefined;
   readonly ttl: number;
@@ -64,7 +63,7 @@ export function settingsOf(app: ServedApp, options: WorkOptions): WorkerSettings
   return {
     concurrency: wholeNumber(concurrency, "concurrency", MAX_CLAIMS),
     boards: [...weights].map(([board, weight]) => ({ board, weight: inOrder ? undefined : weight })),
-    inOrder: (inOrder && weights.size > 1) || undefined,
+    inOrder: inOrder || undefined,
     who: who === undefined ? undefined : checkedName(who, "who"),
     ttl,
     grace,

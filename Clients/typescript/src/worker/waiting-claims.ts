@@ -18,8 +18,6 @@ interface ClaimReceiver {
 
 /** Sends a worker's claims that wait at a node, and measures how long their answers take. */
 export class WaitingClaims {
-  /** The worker has a strict task. */
-  knowsStrict = false;
   readonly #cluster: Cluster;
   readonly #signal: AbortSignal;
   /** The answer times of those that have brought jobs, and of the others, which need no disk. */
@@ -35,14 +33,7 @@ export class WaitingClaims {
   async send(session: Session, claim: ClaimRequest, members: string, receiver: ClaimReceiver): Promise<void> {
     const { wait = 0, overtime } = claim;
     const body = (rest: number) => `{"wait_ms":${rest},${members}}`;
-    const request: Request = {
-      method: "POST",
-      path: "/v1/claim",
-      body,
-      wait,
-      knowsStrict: this.knowsStrict,
-      signal: this.#signal,
-    };
+    const request: Request = { method: "POST", path: "/v1/claim", body, wait, signal: this.#signal };
     let isOverdue = false;
     const onOverdue = () => {
       isOverdue = true;

@@ -2,6 +2,7 @@ import { AsyncResource } from "node:async_hooks";
 import { setImmediate } from "node:timers";
 import type { Link } from "../link.js";
 import { Exchange } from "../net/exchange.js";
+import { STEPS_VERSION, tooOld } from "../net/formats.js";
 import { Repeat } from "../net/operation.js";
 import type { WireJob } from "../net/wire.js";
 import type { WorkOptions } from "../options.js";
@@ -12,9 +13,9 @@ import { members } from "../values/json.js";
 import { messageOf } from "../values/text.js";
 import { afterRealTime, now } from "../values/time.js";
 import { abortable, ignore, onAbort } from "../values/waiting.js";
-import { type ClaimedJob, hasFormatSix, UNKNOWN_DELAY } from "../workflow/core/claimed-job.js";
+import type { ClaimedJob } from "../workflow/core/claimed-job.js";
 import type { Skipped } from "../workflow/core/planner.js";
-import { Assignment, UPGRADE, type WorkerCallbacks } from "./assignment.js";
+import { Assignment, type WorkerCallbacks } from "./assignment.js";
 import type { Action, ClaimRequest } from "./core/actions.js";
 import { WorkerCore } from "./core/core.js";
 import { abandon } from "./endings.js";
@@ -46,8 +47,6 @@ export class Worker implements WorkerCallbacks {
   #connecting: Promise<void> | undefined;
   #onClose: (failure: { error: unknown } | undefined) => void = ignore;
   #isTickSoon = false;
-  /** How many tasks the last claim has seen. More may be added while the worker runs. */
-  #taskCount = 0;
   readonly #complaints = new Set<string>();
   #cancelTimer = ignore;
 
@@ -170,21 +169,19 @@ export class Worker implements WorkerCallbacks {
   }
 
   #claim(claim: ClaimRequest, session: Session): void {
-    if (this.#taskCount !== this.tasks.size) {
-      this.#taskCount = this.tasks.size;
-      this.exchange.knowsStrict = this.#waitingClaims.knowsStrict = [...this.tasks.values()].some(({ strict }) => strict);
-    }
     const { boards, inOrder } = this.#settings;
     const fields = members({ session: session.token, count: claim.count, boards, in_order: inOrder, names: claim.names });
     const arrived = claim.wait === undefined ? session.ledger.expect(now()) : ignore;
     const resolve = ({ jobs }: { jobs?: WireJob[] | null }, wasRepeated = false) => {
       arrived();
+      // A worker that is stopping gives the jobs back unstarted.
+      if (jobs?.some(lacksRules)) this.tell((core, time) => core.fail(tooOld(), time));
       const works = (jobs ?? []).map((job) => new Assignment(this, session, job as ClaimedJob));
       this.#scope.runInAsyncScope(() => this.tell((core, time) => core.claimed(claim, works, time, wasRepeated)));
     };
     const reject = (error: unknown, wasRepeated = false) => {
       arrived();
-      this.tell((core, time) => core.claimFailed(claim, explained(error), time, wasRepeated));
+      this.tell((core, time) => core.claimFailed(claim, error, time, wasRepeated));
       if (hasCode(error, "session_expired")) session.end(messageOf(error));
     };
     if (claim.wait === undefined) this.exchange.submit(`{"action":"claim_next"${fields}}`, Repeat.Fenced, { resolve, reject });
@@ -197,14 +194,9 @@ export class Worker implements WorkerCallbacks {
   #start(assignment: Assignment): void {
     // The handler of another job of the same answer may have just stopped the worker.
     if (this.isStopping) assignment.finished(abandon({ unstarted: true }));
-    else if (assignment.isStrict && !hasFormatSix(assignment.job)) {
-      this.complainOnce("strict", `strict needs format 6; ${UPGRADE}`);
-      assignment.finished(abandon({ unstarted: true, delay_ms: UNKNOWN_DELAY }));
-    } else assignment.start(this.tasks.get(assignment.job.name) as Rules);
+    else assignment.start(this.tasks.get(assignment.job.name) as Rules);
   }
 }
 
-function explained(error: unknown): unknown {
-  const isOfOrder = error instanceof JobboardError && String(error.details.key).endsWith("in_order");
-  return isOfOrder ? new JobboardError("unsupported", "inOrder needs newer nodes; upgrade all of them", { cause: error }) : error;
-}
+/** An older cluster hands out jobs under a lower version than the claim has asked for. */
+const lacksRules = ({ partial, gone, steps_version: version }: WireJob) => !partial && !gone && (version ?? 0) < STEPS_VERSION;

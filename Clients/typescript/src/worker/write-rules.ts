@@ -1,28 +1,30 @@
-// A handler starts from the top in every run, so what it posts outside a step is posted again.
+// A workflow's handler starts from the top in every run, so what it posts outside a step would be posted again.
 
 import { Suspended } from "../errors.js";
-import type { Rules } from "../rules.js";
-import { final, invalid } from "../values/error.js";
-import { isInternal } from "../workflow/core/steps.js";
+import { invalid, type JobboardError } from "../values/error.js";
+import { hasSteps } from "../workflow/core/claimed-job.js";
+import { misuse } from "../workflow/core/step-errors.js";
 import type { Host } from "../workflow/host.js";
 import type { Workflow } from "../workflow/workflow.js";
 import type { Write } from "../writes.js";
+
+export type Effect = Exclude<Write, "other">;
 
 const REMEDIES = {
   post: 'post it in a step, as in run.step("mail", async () => (await mail.post(…)).uuid), or use run.followUp',
   signal: 'send it in a step, as in run.step("notify", () => job.signal(…)), or from a job of run.followUp',
 };
 
-/** Refuses a strict handler's post or signal outside a step. Another run gets a warning if it is repeating one. */
-export function checkWrite(write: Write, host: Host, workflow: Workflow | undefined): void {
+export const outsideStep = (write: Effect): JobboardError =>
+  invalid(`a ${write} outside a step would be repeated by each run; ${REMEDIES[write]}`);
+
+/** Refuses a workflow's post or signal outside a step. It returns that of a plain task, which no step may follow. */
+export function checkWrite(write: Write, host: Host & { workflow: Workflow }, steps: Workflow | undefined): Effect | undefined {
   const isOver = host.isPastHandler && !(host.abortReason instanceof Suspended);
-  if (write === "other" || isOver || workflow?.steps.isCalledByStep) return;
-  if (host.isStrict) throw final(invalid(`a ${write} outside a step would be repeated by each run; ${REMEDIES[write]}`));
-  if (host.claimed.steps?.some(({ name }) => !isInternal(name) && !workflow?.replay.journal.isUsed(name)))
-    host.suggestStrict(`has made a ${write} between its steps, which each run repeats`);
+  if (write === "other" || isOver || steps?.steps.isCalledByStep) return undefined;
+  if (!steps?.hasAsked && !hasSteps(host.claimed)) return write;
+  const refusal = misuse(outsideStep(write));
+  const { workflow } = host;
+  if (workflow.replay.journal.lacksErrors) void workflow.hold(`${refusal.message}. Skip that step for this job with run.version`);
+  throw refusal;
 }
-
-const advised = new WeakSet<Rules>();
-
-/** True only the first time for each task. */
-export const needsAdvice = (rules: Rules): boolean => !advised.has(rules) && Boolean(advised.add(rules));

@@ -11,8 +11,8 @@ import type { Wait } from "../wait.js";
 import { digestOf } from "./core/children.js";
 import { called, type Member, once, timed } from "./core/members.js";
 import type { NameAt } from "./core/planner.js";
+import { checkedStepName } from "./core/step-errors.js";
 import { MAX_AT_ONCE } from "./core/steps.js";
-import { encodedFor } from "./encoding.js";
 import type { Host } from "./host.js";
 
 export const NO_WAITS =
@@ -32,7 +32,7 @@ export const sleepOf = (time: Duration | Date): Member =>
 export function signalOf(name: string, options: WaitOptions): Member {
   const { timeout, until, signalName = name } = checkKeys(options, ["timeout", "until", "signalName"]);
   if (timeout !== undefined && until !== undefined) throw invalid("pass either timeout or until");
-  checkedName(name, "a step's name");
+  checkedStepName(name);
   const end = () => {
     if (until !== undefined) return { until: endTime(until, "until") };
     return timeout === undefined ? {} : { ms: milliseconds(timeout, "timeout") };
@@ -44,7 +44,7 @@ export function signalOf(name: string, options: WaitOptions): Member {
 export function childMaker(host: Host): (job: NewJob, detach: boolean | undefined) => Member {
   const trace = once(() => host.trace());
   return (job, detach) => {
-    const text = () => encodedFor(host.claimed, job, randomUUID(), trace());
+    const text = () => job.encode(randomUUID(), trace());
     return called({ detach, text, digest: () => digestOf(job), board: () => host.link.boardOf(job) });
   };
 }

@@ -5,8 +5,8 @@ import type { Skipped } from "./core/planner.js";
 import type { NewStep } from "./core/steps.js";
 import type { TimeLimit } from "./time-limit.js";
 
-/** How a run ends whose handler has returned or thrown. A `retry` counts as no failure. */
-export type Fate = "result" | "retry" | "failure" | "trash";
+/** How a run ends whose handler has returned or thrown. A `retry` or hold counts as no failure. */
+export type Fate = "result" | "retry" | "failure";
 
 /** What the parts of a run need of the worker that executes it. */
 export interface Host {
@@ -14,8 +14,6 @@ export interface Host {
   readonly link: Link;
   readonly skipped: Skipped;
   readonly rules: Rules;
-  /** The task is strict, or the job requires it. */
-  readonly isStrict: boolean;
   /** Whether the worker is stopping. */
   readonly isStopping: boolean;
   readonly limit: TimeLimit | undefined;
@@ -32,6 +30,8 @@ export interface Host {
   read<Answer>(route: string, query: Record<string, unknown>): Promise<Answer>;
   /** The claim is gone. If the job was cancelled, its compensation must still see these results. True if it will. */
   recordLate(steps: readonly NewStep[]): Promise<boolean>;
+  /** The handler asks for its first step or wait. It throws, and ends the run, if it has already posted as a plain task. */
+  beginWorkflow(): void;
   /** A new step of the handler's was recorded. */
   progressed(): void;
   /** The milliseconds until the run has used this share of its time limit, which may be infinite. */
@@ -41,8 +41,6 @@ export interface Host {
   warn(message: string): void;
   /** Logs a step's error, whose stack isn't recorded. */
   logFailure(message: string, error: unknown): void;
-  /** Warns of something that `strict` would have prevented. */
-  suggestStrict(problem: string): void;
   /** Ends the run as a failure, whatever the handler does. */
   fail(error: unknown): void;
   /** Ends the run and holds the job, without waiting for the open steps. */
@@ -51,7 +49,5 @@ export interface Host {
   unawaited(what: string): void;
   /** The outcome of a step or wait that begins after the handler is over. */
   tooLate(): Promise<never>;
-  /** The job would be suspended, but for its open steps. */
-  heldUp(): void;
   suspend(): void;
 }

@@ -1,11 +1,7 @@
 import { setImmediate } from "node:timers";
-import { StepRaces } from "../guesses/index.js";
 import { ignore } from "../values/waiting.js";
 
-/**
- * A step whose function is running. A run doesn't end before it, since the next run would do it a second time. But a handler
- * that has raced it against a timer may have given it up, and it may never end.
- */
+/** A step whose function is running. A run doesn't end before it, since the next run would do it a second time. */
 export class OpenStep {
   isGivenUp = false;
   /** When its function was called, by `performance.now`. */
@@ -14,8 +10,6 @@ export class OpenStep {
   outer: OpenStep | undefined;
   /** The steps that its current attempt has begun, at any depth. */
   readonly inner: string[] = [];
-  /** Unset in a strict run. */
-  readonly races: StepRaces | undefined;
   /** Set if a timeout applies to it. */
   signal: AbortSignal | undefined;
   /** It has long exceeded that. */
@@ -24,16 +18,7 @@ export class OpenStep {
   #reject: (reason: Error) => void = ignore;
   readonly #innerOutcomes: Promise<unknown>[] = [];
 
-  constructor(
-    readonly name: string,
-    isStrict: boolean,
-  ) {
-    this.races = isStrict ? undefined : new StepRaces();
-  }
-
-  get isRaced(): boolean {
-    return this.races?.isRaced || this.outer?.isRaced === true;
-  }
+  constructor(readonly name: string) {}
 
   /** The function's outcome, unless it is given up first. */
   outcome(result: unknown): Promise<unknown> {
@@ -43,9 +28,9 @@ export class OpenStep {
     });
   }
 
-  /** Lets the enclosing step of a strict run wait for this one's outcome. */
+  /** Lets the enclosing step wait for this one's outcome. */
   track(outcome: Promise<unknown>): Promise<unknown> {
-    if (this.outer && !this.races) this.outer.#innerOutcomes.push(outcome);
+    if (this.outer) this.outer.#innerOutcomes.push(outcome);
     return outcome;
   }
 

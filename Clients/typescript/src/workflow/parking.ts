@@ -66,7 +66,6 @@ export class Parking {
     if (this.#hasNew) {
       this.#hasNew = false;
       this.#pause = FIRST_PAUSE;
-      if (!this.#host.isPastHandler) this.#host.heldUp();
       this.stop();
       if (this.#missing.length > 0) this.#ask();
     }
@@ -104,9 +103,9 @@ export class Parking {
     return next.value;
   }
 
-  /** The waits and calls that a strict handler has left behind must not begin. */
+  /** The waits and calls that the handler has left behind must not begin. */
   get #missing(): NewStep[] {
-    const isLeft = this.#host.isStrict && (this.#host.isPastHandler || this.#replay.next !== undefined);
+    const isLeft = this.#host.isPastHandler || this.#replay.next !== undefined;
     return isLeft ? this.#replay.attempts.missing : this.#replay.missing;
   }
 

@@ -37,12 +37,9 @@ export class PostponedSteps {
   }
 
   /** Settles only if the step is to run after all. */
-  async add(step: OpenStep): Promise<void> {
+  add(): Promise<void> {
     if (this.#waiting.length === 0) this.#setTimer();
-    // Otherwise a timer in `Promise.race` would win against a step that hasn't begun.
-    if (step.races) step.races.onRace = () => this.#release();
-    await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    if (step.races) step.races.onRace = undefined;
+    return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
   #setTimer(): void {

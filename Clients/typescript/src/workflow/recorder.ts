@@ -1,7 +1,6 @@
 import type { Answers, WireStep } from "../net/wire.js";
 import { hasCode, isLoss, JobboardError } from "../values/error.js";
 import { byteLength, messageOf, shown } from "../values/text.js";
-import { hasFormatFive } from "./core/claimed-job.js";
 import type { Journal } from "./core/journal.js";
 import { isInternal, isRace, MAX_AT_ONCE, MAX_BYTES, type NewStep, recordMembers } from "./core/steps.js";
 import type { Host } from "./host.js";
@@ -90,8 +89,8 @@ export class Recorder {
         this.#queue.unshift(...requests.map((request) => ({ ...request, isAlone: true })));
         return;
       }
-      // A strict child may return after its last step, so that its caller's compensation sees the result.
-      const goesOn = isLate && this.#host.isStrict && this.#host.claimed.called_by;
+      // A child may return after its last step, so that its caller's compensation sees the result.
+      const goesOn = isLate && this.#host.claimed.called_by;
       for (const request of requests) {
         if (goesOn && request.steps[0]?.known.state === "done") request.resolve();
         else request.reject(error);
@@ -109,7 +108,7 @@ export class Recorder {
 
   async #read(): Promise<void> {
     try {
-      const settled = await (hasFormatFive(this.#host.claimed) ? this.#settledSince() : this.#settledAmongPending());
+      const settled = await this.#settledSince();
       // A child also fails when it is cancelled with this job, and the handler must not act on that.
       if (settled.some(({ kind, state }) => kind === "child" && state === "failed")) await this.#host.write("extend", "");
       for (const step of settled) this.#journal.settle(step);
@@ -128,20 +127,6 @@ export class Recorder {
       found.push(...steps);
       if (cursor === null) return found;
     }
-  }
-
-  async #settledAmongPending(): Promise<WireStep[]> {
-    const found: WireStep[] = [];
-    const sought = new Set(this.#journal.pending);
-    const offsets = [...sought].map((name) => this.#journal.offset(name));
-    const first = Math.min(...offsets);
-    const last = Math.max(...offsets);
-    for (let cursor: string | null = String(first); cursor !== null && sought.size > 0; ) {
-      const page: Answers["listSteps"] = await this.#page({ cursor, limit: Math.min(last - first + 1, MAX_AT_ONCE) });
-      found.push(...page.steps.filter(({ name, state }) => sought.delete(name) && state !== "pending" && state !== "reopened"));
-      cursor = page.cursor;
-    }
-    return found.sort((a, b) => Date.parse(a.ended_on ?? "") - Date.parse(b.ended_on ?? ""));
   }
 
   #page(query: Record<string, unknown>): Promise<Answers["listSteps"]> {

@@ -1,4 +1,4 @@
-// How often and for how long a strict run tries a step.
+// How often and for how long a run tries a step.
 
 import { Reject, Retry } from "../errors.js";
 import { delays, timeLimit } from "../rules.js";
@@ -8,8 +8,7 @@ import { checkKeys, shown } from "../values/text.js";
 import type { Host } from "./host.js";
 
 const ATTEMPTS = 20;
-const STRICT_OPTIONS = ["attempts", "backoff", "timeout", "retryIf"] as const;
-const OPTIONS = ["keepIf", "replayCause", ...STRICT_OPTIONS];
+const OPTIONS = ["attempts", "backoff", "timeout", "retryIf", "keepIf"];
 
 export interface StepPolicy {
   readonly timeout: number | undefined;
@@ -17,15 +16,10 @@ export interface StepPolicy {
   retry(error: unknown, failures: number): { delay: number | undefined } | undefined;
 }
 
-/** Checks a step's options. Only a strict run has a policy. */
-export function policyOf(options: StepOptions, host: Host): StepPolicy | undefined {
-  const { isStrict, rules, claimed } = host;
+/** Checks a step's options. */
+export function policyOf(options: StepOptions, host: Host): StepPolicy {
+  const { rules, claimed } = host;
   checkKeys(options, OPTIONS);
-  if (!isStrict) {
-    const given = STRICT_OPTIONS.find((option) => options[option] !== undefined);
-    if (given) throw invalid(`a step's option ${given} needs strict; give the app or the task strict: true`);
-    return undefined;
-  }
   const { attempts = claimed.max_failures || ATTEMPTS, backoff, keepIf, retryIf = rules.retryIf } = options;
   if (!Number.isSafeInteger(attempts) || attempts < 1) throw invalid(`attempts must be 1 or more; got ${shown(attempts)}`);
   if (retryIf !== undefined && typeof retryIf !== "function") throw invalid(`retryIf must be a function; got ${shown(retryIf)}`);

@@ -1,13 +1,13 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { StepOptions } from "../run.js";
 import { hasCode, JobboardError } from "../values/error.js";
 import { members } from "../values/json.js";
 import { messageOf, shown } from "../values/text.js";
 import { afterRealTime } from "../values/time.js";
 import { ignore, onAbort } from "../values/waiting.js";
 import type { Replay } from "./core/replay.js";
-import { keptError, stepFailed, storedError, unstored } from "./core/step-errors.js";
+import { stepFailed, storedError, unstored } from "./core/step-errors.js";
 import { MAX_AT_ONCE } from "./core/steps.js";
+import { missingMark } from "./core/unrecorded-errors.js";
 import type { Host } from "./host.js";
 import type { OpenStep } from "./open-step.js";
 import type { Recorder } from "./recorder.js";
@@ -28,6 +28,8 @@ export class StepRunner {
   readonly #replay: Replay;
   readonly #recorder: Recorder;
   #marking: Promise<void> = Promise.resolve();
+  /** The record of what must precede the job's first attempt or error. */
+  #preparing: Promise<unknown> | undefined;
 
   constructor(host: Host, replay: Replay, recorder: Recorder) {
     this.#host = host;
@@ -46,27 +48,7 @@ export class StepRunner {
     return runningStep.getStore() !== undefined;
   }
 
-  /** Without `strict`, an error reaches the handler at once, and is recorded only on request. */
-  async perform(step: OpenStep, work: () => unknown, options: StepOptions): Promise<unknown> {
-    const { name } = step;
-    let result: unknown;
-    try {
-      result = await this.#begin(step, work);
-    } catch (error) {
-      if (!step.isGivenUp) this.#host.unawaited(`the step ${shown(name)}, which has failed: ${messageOf(error)}`);
-      // An error that comes from the end of the run says nothing about the step.
-      if (this.#host.abortReason || step.isGivenUp || !options.keepIf?.(error)) {
-        this.#replay.unrecorded(name);
-        throw error;
-      }
-      throw stepFailed(name, await this.store(name, "error", keptError(error, this.#host.claimed)), { cause: error });
-    } finally {
-      this.open.delete(step);
-    }
-    return await this.#keep(name, result);
-  }
-
-  /** One attempt in a strict run. It gives the result or `AGAIN`, or throws the recorded error. */
+  /** One attempt. It gives the result or `AGAIN`, or throws the recorded error. */
   async attempt(step: OpenStep, work: () => unknown, policy: StepPolicy): Promise<unknown> {
     const { timeout } = policy;
     this.#host.limit?.pause();
@@ -137,12 +119,14 @@ export class StepRunner {
       throw this.#host.abortReason ?? thrown;
     }
     this.#host.unawaited(`the step ${shown(name)}, which has failed: ${messageOf(thrown)}`);
+    this.#preparing ??= Promise.all(missingMark(this.#host.claimed).map((mark) => this.#recorder.record([mark])));
+    await this.#preparing;
     const error = storedError(thrown);
     const failures = attempts.count(name);
     const retry = policy.retry(thrown, failures);
     if (!retry || !attempts.fail(name, { error, duration, delay: retry.delay }, Date.now())) {
       this.#host.logFailure(`has failed in its step ${shown(name)} for good (attempt ${failures + 1})`, thrown);
-      throw stepFailed(name, await this.store(name, "error", error.whole, duration), {}, true);
+      throw stepFailed(name, await this.store(name, "error", error.whole, duration));
     }
     this.#host.logFailure(`has failed in its step ${shown(name)}, and will try it again (attempt ${failures + 1})`, thrown);
     // The next attempt asks for them again.

@@ -1,6 +1,6 @@
 import { afterRealTime } from "../values/time.js";
 
-/** A task's `timeout`. A strict run starts it again at each step, and leaves it out while steps are open. */
+/** A task's `timeout`. A run starts it again at each step, and leaves it out while steps are open. */
 export class TimeLimit {
   cancel: () => void;
   readonly #length: number;

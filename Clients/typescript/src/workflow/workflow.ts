@@ -3,7 +3,6 @@
 // A wait that the job is suspended for never settles. If it threw instead, every `catch` would take that for a failure, and a
 // branch that is not being awaited yet would end the process with an unhandled rejection.
 
-import { WaitRaces } from "../guesses/index.js";
 import type { NewJob } from "../new-job.js";
 import type { StepOptions, WaitOptions } from "../run.js";
 import type { Duration } from "../values/durations.js";
@@ -17,7 +16,8 @@ import type { Member } from "./core/members.js";
 import { Mismatch } from "./core/mismatches.js";
 import type { Facts, Plan } from "./core/planner.js";
 import { Replay } from "./core/replay.js";
-import type { RecordedStep } from "./core/steps.js";
+import { misuseBehind, stepsBehind } from "./core/step-errors.js";
+import { MAX_AT_ONCE, type RecordedStep } from "./core/steps.js";
 import type { Fate, Host } from "./host.js";
 import { Idling } from "./idling.js";
 import { OpenStep } from "./open-step.js";
@@ -35,17 +35,21 @@ export class Workflow {
   readonly steps: StepRunner;
   readonly parking: Parking;
   readonly postponed: PostponedSteps;
+  /** The handler has asked for a step or wait. */
+  hasAsked = false;
   readonly #host: Host;
   readonly #turns: Turns;
   readonly #recorder: Recorder;
   readonly #versions = new Map<string, Promise<boolean>>();
   readonly #idling: Idling;
+  /** What lets each deferred step run. */
+  readonly #deferred = new Map<string, () => void>();
   /** The calls whose callers can't have had their outcome yet. */
   #freshCalls = 0;
 
   constructor(host: Host) {
     this.#host = host;
-    this.replay = new Replay(host.claimed, host.isStrict);
+    this.replay = new Replay(host.claimed);
     this.#turns = new Turns(this.replay.turns, () => this.consider());
     this.#idling = new Idling(host, this.#turns, (hasWaited) => this.#onIdle(hasWaited));
     this.#recorder = new Recorder(host, this.replay.journal, () => {
@@ -58,15 +62,13 @@ export class Workflow {
   }
 
   step(name: string, work: () => unknown, options: StepOptions): Promise<unknown> {
-    const step = new OpenStep(name, this.#host.isStrict);
+    const step = new OpenStep(name);
     step.outer = this.steps.enclosing;
-    const outcome = this.forHandler(step.track(this.#step(step, work, options)));
-    return step.races?.watch(outcome) ?? outcome;
+    return this.forHandler(step.track(this.#step(step, work, options)));
   }
 
-  /** Every request's outcome passes through this. A strict handler can catch only what every run would get. */
+  /** Every request's outcome passes through this. A handler can catch only what every run would get. */
   forHandler<T>(outcome: Promise<T>): Promise<T> {
-    if (!this.#host.isStrict) return handled(outcome);
     const outer = this.steps.enclosing;
     const intercept = (error: unknown) => {
       if (!(error instanceof Mismatch)) {
@@ -90,25 +92,23 @@ export class Workflow {
   async #step(step: OpenStep, work: () => unknown, options: StepOptions): Promise<unknown> {
     const { name } = step;
     if (this.#host.isPastHandler && !step.outer) return this.#host.tooLate();
-    const { failedStep } = this.replay;
     const [policy, answer] = this.#begin(() => {
+      this.#noteRequest();
       const policy = policyOf(options, this.#host);
       if (typeof work !== "function")
         throw invalid('a step takes a name and a function, as in step("charge", () => charge(order))');
-      return [policy, this.replay.step(name, !step.outer && this.postponed.isLate)] as const;
+      return [policy, this.replay.step(name, this.postponed.isLate, step.outer !== undefined)] as const;
     });
-    for (let outer = step.outer; outer && policy; outer = outer.outer) outer.inner.push(name);
+    for (let outer = step.outer; outer; outer = outer.outer) outer.inner.push(name);
     if (answer.kind === "replay") {
       if (answer.turn) await this.#turns.take(answer.turn);
-      return this.replay.replayed(answer.step, options.replayCause);
+      return this.replay.replayed(answer.step);
     }
-    if (failedStep !== undefined && failedStep !== name)
-      this.#host.suggestStrict(`goes on to the step ${shown(name)}, but a later run would try ${shown(failedStep)} again`);
     this.consider();
-    if (answer.kind === "postpone") await this.postponed.add(step);
+    if (answer.kind === "postpone") await this.postponed.add();
+    if (answer.kind === "defer") await new Promise<void>((resolve) => this.#deferred.set(name, resolve));
     try {
-      if (policy) return await this.#attempts(step, work, policy);
-      return await this.#host.busy(() => this.steps.perform(step, work, options));
+      return await this.#attempts(step, work, policy);
     } finally {
       await this.#turns.take(this.replay.turnAfterRun(name));
       this.replay.ended(name);
@@ -145,19 +145,13 @@ export class Workflow {
     if (over) await over;
   }
 
-  waitFor(name: string, options: WaitOptions): Promise<unknown> {
-    const races = this.#host.isStrict ? undefined : new WaitRaces();
-    const outcome = this.forHandler(this.#waitFor(name, options, races));
-    return races?.watch(outcome) ?? outcome;
-  }
-
-  async #waitFor(name: string, options: WaitOptions, races: WaitRaces | undefined): Promise<unknown> {
+  async waitFor(name: string, options: WaitOptions): Promise<unknown> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
     const chosen = this.#single(name, () => signalOf(name, options));
     const plan = "names" in chosen ? chosen : await chosen;
     const over = this.#over(plan);
     if (over) await over;
-    return this.#delivered(this.replay.outcome(plan)[0] as RecordedStep, races);
+    return this.#delivered(this.replay.outcome(plan)[0] as RecordedStep);
   }
 
   async call(prepare: () => Children): Promise<unknown[]> {
@@ -175,7 +169,6 @@ export class Workflow {
 
   async first(name: string, waits: readonly Wait[]): Promise<{ index: number; value: unknown }> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
-    this.replay.demand("first");
     const plan = this.#beginWait(() => this.replay.planner.first(name, raceOf(this.#host, waits), this.#facts));
     const jobs = waits.map((wait) => (wait.kind === "child" ? wait.job : undefined));
     await this.#overIfValid(plan, jobs);
@@ -187,8 +180,7 @@ export class Workflow {
 
   async continueWith(prepare: () => NewJob): Promise<never> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
-    this.replay.demand("continueWith");
-    const { details, check } = this.#beginWait(prepare);
+    const { details, check } = this.#beginOutsideSteps(prepare);
     if (check) await this.#checked([check]);
     this.replay.next ??= details;
     this.postponed.start();
@@ -242,9 +234,9 @@ export class Workflow {
   async prepare(fate: Fate, error: unknown): Promise<void> {
     // A wait that the handler has left behind may have taken a signal since.
     if (fate === "result" && this.replay.journal.unread.some(({ state }) => state === "pending")) await this.#recorder.refresh();
-    if (this.#host.isStrict && fate !== "result") await this.parking.recordAttempts();
-    const unhandled = fate === "failure" || fate === "trash" ? this.replay.unhandled(error, fate === "trash") : [];
-    this.#logWarnings();
+    if (fate !== "result") await this.parking.recordAttempts();
+    // A restore repeats the failed steps that have made the handler throw.
+    const unhandled = fate === "failure" ? stepsBehind(error).slice(0, MAX_AT_ONCE) : [];
     if (unhandled.length > 0) await this.#host.write("record", members({ unhandled }), false).catch(ignore);
   }
 
@@ -257,18 +249,19 @@ export class Workflow {
 
   #logWarnings(): void {
     if (this.replay.warnings.length === 0) return;
-    for (const { subject, message } of this.replay.warnings.splice(0)) {
-      if (subject === "changed_race") this.#host.suggestStrict(message);
-      else this.#host.warn(message);
-    }
+    for (const { message } of this.replay.warnings.splice(0)) this.#host.warn(message);
+  }
+
+  #noteRequest(): void {
+    if (!this.hasAsked) this.#host.beginWorkflow();
+    this.hasAsked = true;
   }
 
   /** Begins a request. What `ask` throws is a mistake that every run would make. */
   #begin<T>(ask: () => T): T {
     if (this.#host.abortReason) throw this.#host.abortReason;
     if (this.replay.hold !== undefined && !this.steps.enclosing) throw new Mismatch(this.replay.hold);
-    if (this.#host.isStrict) this.#host.limit?.restart();
-    this.replay.failedStep = undefined;
+    this.#host.limit?.restart();
     if (!this.replay.journal.isOrdered) {
       this.#freshCalls++;
       void Promise.resolve().then(() => this.#freshCalls--);
@@ -276,17 +269,28 @@ export class Workflow {
     return withFinalErrors(() => {
       try {
         return ask();
-      } catch (error) {
+      } catch (thrown) {
+        // Code that catches this error may once have gone on without it.
+        const misuse = this.replay.journal.lacksErrors && misuseBehind(thrown);
+        const error = misuse ? new Mismatch(misuse.message) : thrown;
         // A sibling may ask for its step before this rejection arrives.
         if (error instanceof Mismatch) this.replay.hold ??= error.message;
         throw error;
       } finally {
+        if (this.#deferred.size > 0) for (const name of this.replay.takeReleased()) this.#deferred.get(name)?.();
         this.#logWarnings();
       }
     });
   }
 
   #beginWait<T>(ask: () => T): T {
+    return this.#beginOutsideSteps(() => {
+      this.#noteRequest();
+      return ask();
+    });
+  }
+
+  #beginOutsideSteps<T>(ask: () => T): T {
     if (this.#host.rules.atMostOnce) throw final(invalid(NO_WAITS));
     const step = this.steps.enclosing?.name;
     if (step === undefined) return this.#begin(ask);
@@ -295,9 +299,8 @@ export class Workflow {
 
   /** The plan of a sleep or a wait for a signal: at once, or after the other branches have had their choice. */
   #single(name: string, member: () => Member): Plan | Promise<Plan> {
-    const { planner, failedStep } = this.replay;
-    const ask = (hasYielded: boolean) =>
-      this.#beginWait(() => planner.single(name, member(), this.#facts, failedStep, hasYielded));
+    const { planner } = this.replay;
+    const ask = (hasYielded: boolean) => this.#beginWait(() => planner.single(name, member(), this.#facts, hasYielded));
     return ask(false) ?? this.#turns.take({ order: -Infinity }).then(() => ask(true) as Plan);
   }
 
@@ -335,9 +338,9 @@ export class Workflow {
   }
 
   /** Gives a signal's value to the handler. A job that is about to continue leaves the signal to its next round. */
-  #delivered(step: RecordedStep, races = { hasOnlyLost: false }): unknown {
+  #delivered(step: RecordedStep): unknown {
     if (this.replay.next !== undefined) return never();
-    if (!this.#host.isPastHandler) this.replay.journal.receipts.set(step.name, races);
+    if (!this.#host.isPastHandler) this.replay.journal.receipts.add(step.name);
     return step.value;
   }
 }

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import process from "node:process";
 import { App } from "jobboard";
 
-const app = new App({ strict: process.argv[2] === "strict" });
+const app = new App();
 const released = once(process.stdin.resume(), "end");
 const stop = new AbortController();
 process.once("SIGTERM", () => stop.abort());
@@ -14,5 +14,5 @@ app.task("pay", { atMostOnce: true }, async (_, run) => {
   await released;
   return "paid";
 });
-await app.work({ ttl: process.argv[3] as string, grace: 50, signal: stop.signal });
+await app.work({ ttl: process.argv[2] as string, grace: 50, signal: stop.signal });
 process.exit();

@@ -3,11 +3,11 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { App, parseJson, toMilliseconds } from "jobboard";
-import { CALLS, definePrograms, IS_STRICT, openGate } from "./programs.js";
+import { CALLS, definePrograms, openGate } from "./programs.js";
 import { type Given, newJob, say, spelledAsInHttp, Unmapped } from "./spelling.js";
 import { defineTasks } from "./tasks.js";
 
-const app = new App({ board: process.argv[2], timeout: Number(process.env.DRIVER_TIMEOUT_MS ?? 10_000), strict: IS_STRICT });
+const app = new App({ board: process.argv[2], timeout: Number(process.env.DRIVER_TIMEOUT_MS ?? 10_000) });
 const shutdown = new AbortController();
 const { signal } = shutdown;
 let working: Promise<void> | undefined;

@@ -6,15 +6,13 @@ import { type App, JobboardError, type NewJob, Reject, type Run, type Task, Wait
 import { type Given, say } from "./spelling.js";
 
 /** The optional instructions that it knows. */
-export const CALLS = ["first", "continue", "version", "added", "strict"];
-export const IS_STRICT = env.DRIVER_STRICT === "1";
+export const CALLS = ["first", "continue", "version", "added"];
 const IS_OLD_CODE = env.DRIVER_OLD_CODE === "1";
 /** How often this process has printed `tried` for each instruction. */
 const tries = new Map<string, number>();
 const gates = new Map<string, (isRestored: boolean) => void>();
 
 class Declined extends Error {}
-class Failed extends Error {}
 
 export function openGate(name: string, isRestored: boolean): void {
   gates.get(name)?.(isRestored);
@@ -27,7 +25,6 @@ function rotated<T>(items: T[], turn: number): T[] {
 
 /** Undefined for an error that a program can't catch. */
 function outcomeOf(error: unknown): string | undefined {
-  if (error instanceof Failed) return `kept:${error.message}`;
   if (!(error instanceof JobboardError)) return undefined;
   if (error.code === "step_failed") return `kept:${error.details.message}`;
   if (error.code === "timeout") return "timed_out";
@@ -85,7 +82,7 @@ class Interpreter {
 
   async #perform(given: Given): Promise<string> {
     const [run, name] = [this.#run, given.name];
-    const options = { keepIf: (error: unknown) => error instanceof Declined, attempts: IS_STRICT ? given.attempts : undefined };
+    const options = { keepIf: (error: unknown) => error instanceof Declined, attempts: given.attempts };
     if (given.do === "step") return await run.step(name, () => this.#work(given), options);
     if (given.do === "version") return (await run.version(name)) ? "1" : "0";
     this.note("asked", given);
@@ -137,7 +134,6 @@ class Interpreter {
   }
 
   async #work(given: Given): Promise<string> {
-    if (this.#run.job.failures < (given.fails ?? 0)) throw new Error("a passing error");
     if (given.broken && !(await this.hold(given))) this.#fail("broken", given);
     if (given.flaky && (tries.get(given.at) ?? 0) < given.flaky) this.#fail("flaky", given);
     if (given.ms) await setTimeout(given.ms);
@@ -150,7 +146,7 @@ class Interpreter {
   #fail(how: string, given: Given): never {
     tries.set(given.at, (tries.get(given.at) ?? 0) + 1);
     this.note("tried", given, this.#token(given));
-    throw new Failed(`${how} ${this.#token(given)}`);
+    throw new Error(`${how} ${this.#token(given)}`);
   }
 
   async #post(given: Given): Promise<void> {

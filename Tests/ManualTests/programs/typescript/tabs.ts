@@ -2,7 +2,7 @@
 import { App } from "jobboard";
 
 // tab worker
-const app = new App({ strict: true });
+const app = new App();
 const resize = app.task("resize", async ({ file }: { file: string }) => `small-${file}`);
 // end
 

@@ -116,8 +116,7 @@ export class WorkerCore<W extends Work = Work> {
   }
 
   claimFailed(claim: ClaimRequest, error: unknown, now: number, wasRepeated = false): Action<W>[] {
-    const isOfFilter = this.#filter.refused(claim, error, now);
-    if (this.#claims.failed(claim, error, wasRepeated) && !isOfFilter) this.#backOff(error, now);
+    if (this.#claims.failed(claim, error, wasRepeated)) this.#backOff(error, now);
     return this.#changed(now);
   }
 

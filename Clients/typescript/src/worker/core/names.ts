@@ -1,4 +1,3 @@
-import { JobboardError } from "../../values/error.js";
 import { byteLength, shown } from "../../values/text.js";
 import { UNKNOWN_DELAY } from "../../workflow/core/claimed-job.js";
 import { abandon, type Ending } from "../endings.js";
@@ -42,15 +41,6 @@ export class NameFilter<W extends Work> {
     this.#unknown.add(job.name);
     this.#usedUntil = now + PERIOD;
     return abandon({ unstarted: true });
-  }
-
-  /** Returns whether the claim has failed only because its node or the cluster's format is too old for names. */
-  refused(claim: ClaimRequest, error: unknown, now: number): boolean {
-    if (!claim.names || !(error instanceof JobboardError)) return false;
-    const isTooOld =
-      error.code === "unsupported" || (error.code === "invalid_argument" && String(error.details.key).endsWith("names"));
-    if (isTooOld) this.#uselessUntil = now + PERIOD;
-    return isTooOld;
   }
 
   #isUsable(now: number): boolean {

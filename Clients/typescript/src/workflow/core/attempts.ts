@@ -1,4 +1,4 @@
-// The failed attempts of a strict run's steps. Each is recorded as a sleep, so the cluster counts them and keeps the backoff.
+// The failed attempts of a run's steps. Each is recorded as a sleep, so the cluster counts them and keeps the backoff.
 
 import { members } from "../../values/json.js";
 import { cut } from "../../values/text.js";

@@ -1,5 +1,6 @@
 import type { WireJob } from "../../net/wire.js";
-import { JobboardError } from "../../values/error.js";
+import { storedNames } from "./checkpoint.js";
+import { isInternal } from "./steps.js";
 
 /** A job that this worker's code doesn't know is offered again after this long. */
 export const UNKNOWN_DELAY = 10_000;
@@ -13,14 +14,26 @@ export interface ClaimedJob extends WireJob {
 }
 
 /** What the replay of a workflow reads of its job. */
-export type ReplayedJob = Pick<WireJob, "uuid" | "board" | "checkpoint" | "steps" | "signals" | "steps_version">;
+export type ReplayedJob = Pick<WireJob, "uuid" | "board" | "checkpoint" | "steps" | "signals" | "strict">;
 
-export const hasFormatFive = (job: Pick<WireJob, "steps_version">): boolean => (job.steps_version ?? 1) >= 2;
+/** The internal step that keeps `lacksErrors` true. */
+export const ERRORS_MARK = "$retry#unrecorded-errors";
 
-export const hasFormatSix = (job: Pick<WireJob, "steps_version">): boolean => (job.steps_version ?? 1) >= 3;
+type Recorded = Pick<WireJob, "checkpoint" | "steps" | "strict">;
 
-/** The error is not final, since the cluster may yet be finalized. */
-export function demandFormatFive(job: Pick<WireJob, "steps_version">, call: string): void {
-  if (hasFormatFive(job)) return;
-  throw new JobboardError("unsupported", `${call} needs format 5; upgrade all nodes and run 'jobboard upgrade finalize'`);
+/** Whether it has steps only in its checkpoint, where the cluster shows the recorded ones too. */
+function hasStoredSteps(job: Recorded): boolean {
+  const stored = storedNames(job).filter((name) => !isInternal(name));
+  const recorded = new Set(stored.length > 0 ? job.steps?.map(({ name }) => name) : []);
+  return stored.some((name) => !recorded.has(name));
+}
+
+/** Whether the job has steps of its own. A failed attempt stands for its step. */
+export function hasSteps(job: Recorded): boolean {
+  return job.steps?.some(({ name, attempt_of: owner }) => owner || !isInternal(name)) || hasStoredSteps(job);
+}
+
+/** Whether earlier runs may have left errors unrecorded. The cluster sets `strict` without looking at the checkpoint. */
+export function lacksErrors(job: Recorded): boolean {
+  return job.steps?.some(({ name }) => name === ERRORS_MARK) || (job.strict ? hasStoredSteps(job) : hasSteps(job));
 }

@@ -5,7 +5,7 @@ import { isInternal } from "./steps.js";
  * Orders the steps that were settled before format 5 by their times. Its numbers are below 0, so that they precede the
  * cluster's and the run's own.
  *
- * Such steps are replayed at once, as released. But one that follows a result which the handler hasn't asked for takes a turn.
+ * Such steps are replayed at once. But one that follows a result which the handler hasn't asked for takes a turn.
  * Only that shows whether the result is another branch's, or was inside a step and lies behind the handler.
  */
 export class EstimatedOrder {

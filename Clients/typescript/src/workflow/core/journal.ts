@@ -1,9 +1,10 @@
 import type { WireSignal, WireStep } from "../../net/wire.js";
+import { digestOfText } from "../../values/digest.js";
 import { final, invalid, JobboardError } from "../../values/error.js";
 import { stringifyJson } from "../../values/json.js";
 import { byteLength, shown } from "../../values/text.js";
 import { storedStep } from "./checkpoint.js";
-import { hasFormatFive, type ReplayedJob } from "./claimed-job.js";
+import { lacksErrors, type ReplayedJob } from "./claimed-job.js";
 import { EstimatedOrder } from "./estimated-order.js";
 import { Mismatch, otherKind, Progress } from "./mismatches.js";
 import { MAX_AT_ONCE, type NewStep, type RecordedStep } from "./steps.js";
@@ -31,18 +32,19 @@ export class Journal {
   /** The steps that the cluster has. A reopened one must be recorded again. */
   readonly steps = new Map<string, RecordedStep>();
   readonly pending = new Set<string>();
-  /** The waits whose signals were given to the handler. A promise that has only lost races has passed its value to no code. */
-  readonly receipts = new Map<string, { readonly hasOnlyLost: boolean }>();
+  /** The waits whose signals were given to the handler. */
+  readonly receipts = new Set<string>();
   /** The signals that came with the claim, and that no wait has taken. */
   readonly inbox: WireSignal[];
   /** Whether the order of all settled steps is known. */
-  readonly isOrdered: boolean;
+  readonly isOrdered: boolean = true;
   readonly estimates: EstimatedOrder;
   readonly progress: Progress;
-  readonly isStrict: boolean;
-  /** In a strict run: the steps whose errors the handler has got, and that aren't marked as handled. */
+  /** Earlier runs may have left errors unrecorded. */
+  readonly lacksErrors: boolean;
+  /** The steps whose errors the handler has got, and that aren't marked as handled. */
   readonly raised = new Set<string>();
-  /** The journal has every step that was settled up to this order. Before format 5, the numbers are this run's own. */
+  /** The journal has every step that was settled up to this order. */
   lastOrder = 0;
   /** Whether a step has begun that the job didn't have. */
   hasNewWork = false;
@@ -58,11 +60,10 @@ export class Journal {
   /** A wait was left to take its signal on the cluster, so `inbox` may have signals that are gone. */
   #isInboxStale = false;
 
-  constructor(job: Recorded, isStrict = false) {
+  constructor(job: Recorded) {
     this.#job = job;
-    this.isStrict = isStrict;
+    this.lacksErrors = lacksErrors(job);
     this.progress = new Progress(job.steps ?? []);
-    this.isOrdered = hasFormatFive(job);
     for (const step of job.steps ?? []) {
       this.#offsets.set(step.name, this.#offsets.size);
       if (step.state === "reopened") continue;
@@ -100,18 +101,20 @@ export class Journal {
 
   /** The waits that have taken a signal which the handler hasn't got, and then those that may still take one. */
   get unread(): RecordedStep[] {
-    const isUnread = (name: string) => this.receipts.get(name)?.hasOnlyLost ?? true;
-    const waits = [...this.steps.values()].filter(({ name, kind }) => kind === "signal" && isUnread(name));
+    const waits = [...this.steps.values()].filter(({ name, kind }) => kind === "signal" && !this.receipts.has(name));
     return ["done", "pending"].flatMap((state) => waits.filter((step) => step.state === state));
   }
 
-  /** Whether the job has begun a wait or call since the last of these steps ended. */
-  hasWaitedAfter(names: readonly string[]): boolean {
-    const time = (step: object, key: "started_on" | "ended_on") => Date.parse((step as Partial<WireStep>)[key] ?? "");
-    const start = Math.max(...names.map((name) => time(this.recorded(name), "started_on")));
-    const end = Math.max(...names.map((name) => time(this.recorded(name), "ended_on")), start + 1);
-    // A wait that this run has recorded has no time.
-    return [...this.steps.values()].some((step) => step.kind !== "value" && !(time(step, "started_on") < end));
+  /** Whether a wait followed the unrecorded failure of a step that this run has asked for. It has that name's digest. */
+  followedFailure(name: string): boolean {
+    const digest = this.claimed(name)?.digest;
+    const isLater = (step: string) => !this.claimed(step) || this.offset(step) > this.offset(name);
+    return Boolean(digest) && [...this.used].some((step) => isLater(step) && digestOfText(step) === digest);
+  }
+
+  /** Whether a step is the sleep of a loop that retried another step. */
+  wasPause(name: string): boolean {
+    return this.claimed(name)?.kind === "sleep" && this.followedFailure(name);
   }
 
   /** Takes the steps that this run has recorded. */
@@ -158,19 +161,19 @@ export class Journal {
     const stored = storedStep(this.#job, name);
     // Python stores a result in the checkpoint if an error or a mark has taken its name.
     const step = own?.kind === "value" && own.state !== "done" && stored?.state === "done" ? stored : (own ?? stored);
-    if (step && step.kind !== kind) throw this.refusal(otherKind(name, step.kind, kind));
+    if (step && step.kind !== kind) throw new Mismatch(otherKind(name, step.kind, kind));
     // A race or a `callAll` has no step under its own name.
     const reopened = step ? undefined : this.binding(name);
     if (reopened && reopened.kind !== kind) throw new Mismatch(otherKind(name, reopened.kind, kind));
-    const member = this.isStrict && !step && !reopened ? this.unasked(`${name}[0]`) : undefined;
+    const member = !step && !reopened ? this.unasked(`${name}[0]`) : undefined;
     if (member?.race || member?.kind === "child") throw new Mismatch(otherKind(name, member.race ? "race" : "children", kind));
     this.used.add(name);
     return step;
   }
 
-  /** A step that the code must fit. In a strict run a reopened call or race is one: another request would repeat its children. */
+  /** A step that the code must fit. A reopened call or race is one: another request would repeat its children. */
   binding(name: string): RecordedStep | undefined {
-    const claimed = this.isStrict && !this.steps.has(name) ? this.claimed(name) : undefined;
+    const claimed = this.steps.has(name) ? undefined : this.claimed(name);
     const isRival = ({ kind, race }: WireStep) => kind === "child" && race === claimed?.race;
     return claimed?.kind === "child" || (claimed?.race && this.#job.steps?.some(isRival)) ? claimed : this.steps.get(name);
   }
@@ -180,24 +183,17 @@ export class Journal {
     return this.used.has(name) ? undefined : this.binding(name);
   }
 
-  /** In a strict run: a wait for a signal that the job hasn't passed, and that no branch has asked for. */
+  /** A wait for a signal that the job hasn't passed, and that no branch has asked for. */
   get unaskedWait(): string | undefined {
-    if (!this.isStrict) return undefined;
     const isOpen = ({ name, kind, state }: RecordedStep) =>
       kind === "signal" && state !== "withdrawn" && !this.used.has(name) && !this.progress.hasWaitedSince(name);
     this.#openWaits ??= [...this.steps.values()].filter(isOpen).map(({ name }) => name);
-    return this.#openWaits.find((name) => !this.used.has(name));
-  }
-
-  /** The error for a request that doesn't fit the record. */
-  refusal(problem: string): Error {
-    return this.isStrict ? new Mismatch(problem) : final(invalid(`${problem}; rename it`));
+    return this.#openWaits.find((name) => !this.used.has(name) && !(this.lacksErrors && this.followedFailure(name)));
   }
 
   /** The handler gets the errors of these steps. */
   raise(names: readonly string[]): void {
-    for (const name of this.isStrict ? names : [])
-      if (this.steps.has(name) && !this.recorded(name).handled) this.raised.add(name);
+    for (const name of names) if (this.steps.has(name) && !this.recorded(name).handled) this.raised.add(name);
   }
 
   /** Keeps room for a step without its value, so that it can at least be marked as unstored. `subject`: its signal or board. */
@@ -229,10 +225,10 @@ export class Journal {
     this.#free(name);
   }
 
-  /** The oldest signal in the inbox that has one of these names. A new wait gets none while it may be replacing another. */
-  takeSignal(names: readonly string[]): WireSignal | undefined {
+  /** The oldest signal in the inbox that has one of these names. A new wait gets none while it may yet hold the job. */
+  takeSignal(names: readonly string[], isInDoubt: boolean): WireSignal | undefined {
     const index = this.inbox.findIndex((signal) => names.includes(signal.name));
-    this.#isInboxStale ||= index >= 0 && this.unaskedWait !== undefined;
+    this.#isInboxStale ||= index >= 0 && (isInDoubt || this.unaskedWait !== undefined);
     const [signal] = index < 0 || this.#isInboxStale ? [] : this.inbox.splice(index, 1);
     if (signal) this.#free(signal.name);
     return signal;

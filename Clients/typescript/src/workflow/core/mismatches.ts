@@ -1,4 +1,4 @@
-// How code can differ from a job's record. A strict run holds the job for these, and for no other difference.
+// How code can differ from a job's record. A run holds the job for these, and for no other difference.
 
 import type { WireStep } from "../../net/wire.js";
 import { shown } from "../../values/text.js";

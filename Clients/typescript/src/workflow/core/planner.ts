@@ -1,17 +1,18 @@
 // Turns the requests that wait into steps: it finds the recorded ones, and makes the others.
 
 import type { WireStep } from "../../net/wire.js";
-import { digestOfText } from "../../values/digest.js";
 import { members } from "../../values/json.js";
-import { checkedName, shown } from "../../values/text.js";
+import { shown } from "../../values/text.js";
 import { positions } from "./children.js";
-import { hasFormatFive, type ReplayedJob } from "./claimed-job.js";
+import type { ReplayedJob } from "./claimed-job.js";
 import type { Journal } from "./journal.js";
 import { type Child, type End, type Member, positionOfChild } from "./members.js";
 import { haveSameMembers, Mismatch, otherKind, otherMembers } from "./mismatches.js";
 import { type Choice, Repeats } from "./repeats.js";
+import { checkedStepName } from "./step-errors.js";
 import { type NewStep, newStep, type RecordedStep } from "./steps.js";
 import type { TurnQueue } from "./turn-queue.js";
+import { restoreAdvice, type UnaskedSteps } from "./unrecorded-errors.js";
 
 /** One call of `sleep`, `waitFor`, `call`, `callAll` or `first`; or the pause before a step's next attempt. */
 export interface Plan {
@@ -23,8 +24,10 @@ export interface Plan {
   winner?: number | undefined;
   /** For a race: the members that it has in this code. */
   members?: readonly Member[];
-  /** For a strict `callAll` with more children than are recorded: how they differ, should that turn out to be a mismatch. */
+  /** For a `callAll` with more children than are recorded: how they differ, should that turn out to be a mismatch. */
   growth?: string | undefined;
+  /** If it has steps that the job has never had: how far its branch had come. */
+  position?: number;
 }
 
 /** The kinds of waits that a test lets end at once. */
@@ -43,7 +46,7 @@ export interface Facts {
 }
 
 export interface Warning {
-  readonly subject: "renamed" | "ambiguous" | "other_child" | "older_code" | "kept_failure" | "changed_race";
+  readonly subject: "other_child" | "older_code";
   readonly message: string;
 }
 
@@ -62,28 +65,24 @@ function skippedAmong(all: readonly Member[], { now, skipped }: Facts): Member |
 export class Planner {
   readonly #journal: Journal;
   readonly #warnings: Warning[];
-  readonly #hasDigests: boolean;
+  readonly #unasked: UnaskedSteps;
   readonly #repeats: Repeats;
-  readonly #warned = new Set<string>();
+  #hasWarned = false;
   #races = 0;
 
   /** It adds to `warnings`. */
-  constructor(job: ReplayedJob, journal: Journal, turns: TurnQueue, warnings: Warning[]) {
+  constructor(job: ReplayedJob, journal: Journal, turns: TurnQueue, unasked: UnaskedSteps, warnings: Warning[]) {
     this.#journal = journal;
     this.#warnings = warnings;
-    this.#hasDigests = hasFormatFive(job);
+    this.#unasked = unasked;
     this.#repeats = new Repeats(job.steps ?? [], journal, turns);
   }
 
-  /**
-   * A sleep or a wait for a signal. Undefined if the other branches should have their choice first; ask again after theirs.
-   * `failedStep` marks the pause of a retry, which later runs skip, so that `version` and other waits of its name can tell.
-   */
-  single(given: string, wanted: Member, facts: Facts, failedStep: string | undefined, hasYielded: boolean): Plan | undefined {
-    const member = failedStep === undefined ? wanted : { ...wanted, digest: () => digestOfText(failedStep) };
-    if (!hasYielded && this.#repeats.shouldYield(checkedName(given, "a step's name"), member)) return undefined;
+  /** A sleep or a wait for a signal. Undefined if the other branches should have their choice first; ask again after theirs. */
+  single(given: string, member: Member, facts: Facts, hasYielded: boolean): Plan | undefined {
+    if (!hasYielded && this.#repeats.shouldYield(checkedStepName(given), member)) return undefined;
     const name = this.#numbered(given, [member], false, facts);
-    const recorded = this.#journal.isStrict && member.signal ? this.#journal.steps.get(name)?.signal : undefined;
+    const recorded = member.signal ? this.#journal.steps.get(name)?.signal : undefined;
     if (recorded && recorded !== member.signal)
       throw new Mismatch(`the wait ${shown(name)} was recorded for the signal ${shown(recorded)}, not ${shown(member.signal)}`);
     return this.#plan("single", [name], [member], facts);
@@ -96,7 +95,7 @@ export class Planner {
     while (recorded.length < children.length || stepAt(recorded.length))
       recorded.push(stepAt(recorded.length)?.digest ?? undefined);
     const digests = recorded.some(Boolean) ? children.map((child) => child.digest?.() as string) : [];
-    const growth = this.#journal.isStrict && group ? this.#checkGroup(group, recorded, children.length, digests) : undefined;
+    const growth = group ? this.#checkGroup(group, recorded, children.length, digests) : undefined;
     const areUnmoved = digests.every((digest, index) => digest === recorded[index]);
     const chosen = areUnmoved ? [...children.keys()] : positions(digests, recorded);
     const stranger = chosen.find((at, index) => recorded[at] !== undefined && recorded[at] !== digests[index]);
@@ -110,12 +109,9 @@ export class Planner {
     const recorded: RecordedStep[] = [];
     for (let step = stepAt(0); step; step = stepAt(recorded.length)) recorded.push(step);
     this.#checkKind(name, "race");
-    const { isStrict, progress } = this.#journal;
     const isChanged = recorded.length > 0 && !haveSameMembers(recorded, all);
-    const winner = isChanged ? progress.keptWinner(recorded, all) : undefined;
-    if (isChanged && winner === undefined && isStrict) throw new Mismatch(otherMembers(name, recorded, all));
-    if (isChanged && recorded[0]?.state === "pending")
-      this.#warnings.push({ subject: "changed_race", message: `goes on waiting although ${otherMembers(name, recorded, all)}` });
+    const winner = isChanged ? this.#journal.progress.keptWinner(recorded, all) : undefined;
+    if (isChanged && winner === undefined) throw new Mismatch(otherMembers(name, recorded, all));
     // The recorded members decide, even if the code has gained or lost some since.
     const known = recorded.map((step, index): Member => {
       const member = winner === undefined || all[index]?.kind === step.kind ? all[index] : undefined;
@@ -127,12 +123,10 @@ export class Planner {
     return { ...this.#plan("race", names, chosen, facts), winner, members: all };
   }
 
-  /** For a race, and in a strict run also for a `callAll`. */
   #checkKind(name: string, kind: "race" | "children"): void {
     const member = this.#journal.binding(`${name}[0]`);
-    const single = this.#journal.isStrict ? this.#journal.unasked(name) : undefined;
-    const recorded = member ? (member.race ? "race" : "children") : single?.kind;
-    if (recorded && recorded !== kind) throw this.#journal.refusal(otherKind(name, recorded, kind));
+    const recorded = member ? (member.race ? "race" : "children") : this.#journal.unasked(name)?.kind;
+    if (recorded && recorded !== kind) throw new Mismatch(otherKind(name, recorded, kind));
   }
 
   /**
@@ -150,37 +144,32 @@ export class Planner {
   }
 
   #numbered(given: string, wanted: readonly Member[], isRace: boolean, { hasOtherBranches }: Facts): string {
-    const choice = this.#repeats.choose(checkedName(given, "a step's name"), wanted, isRace, !hasOtherBranches);
-    if (choice.isRenamed && !this.#journal.isStrict)
-      this.#warnOnce("renamed", `has passed the wait ${shown(choice.name)} with another signal, and keeps that`);
-    const isOwnPause = !isRace && choice.twin?.digest && choice.twin.digest === wanted[0]?.digest?.();
-    if (!isOwnPause && !this.#journal.isStrict && this.#isAmbiguous(choice, hasOtherBranches)) {
-      const text = `has ambiguous waits named ${shown(given)}, which its branches may swap; give each branch its own name`;
-      this.#warnOnce("ambiguous", text, `#${given}`);
-    }
-    return choice.name;
+    const choice = this.#repeats.choose(checkedStepName(given), wanted, isRace, !hasOtherBranches);
+    if (!this.#journal.lacksErrors || !this.#isAmbiguous(choice, hasOtherBranches)) return choice.name;
+    const problem = `the job has several waits named ${shown(given)}, and it is unknown which belongs to which branch`;
+    throw new Mismatch(`${problem}; ${restoreAdvice(isRace ? `${given}[0]` : given)}`);
   }
 
   /** Equal waits are matched by the order of settling. That fails if it is unknown, or if threads matched them by digest. */
   #isAmbiguous({ own, twin }: Choice, hasOtherBranches: boolean): boolean {
-    if (!twin || (this.#journal.isOrdered && !(twin.digest && twin.kind !== "child"))) return false;
+    if (!twin || this.#journal.followedFailure(twin.name)) return false;
+    if (this.#journal.isOrdered && !(twin.digest && twin.kind !== "child")) return false;
+    // Two sleeps that are over have the same outcome.
+    if ([own, twin].every((step) => step?.kind === "sleep" && step.state === "done" && !step.race)) return false;
     const endsAfter = (a: WireStep, b: WireStep) => a.state === "pending" || (a.ended_on ?? "") > b.started_on;
     return hasOtherBranches || (own !== undefined && endsAfter(own, twin) && endsAfter(twin, own));
   }
 
   #warnOfStranger(name: string): void {
     const text = `has a child that matches no recorded child, and gives it the outcome of the step ${shown(name)}`;
-    this.#warnOnce("other_child", `${text}; compute a child's details from the job's details and its steps alone`);
-  }
-
-  #warnOnce(subject: Warning["subject"], message: string, key: string = subject): void {
-    if (!this.#warned.has(key)) this.#warnings.push({ subject, message });
-    this.#warned.add(key);
+    const message = `${text}; compute a child's details from the job's details and its steps alone`;
+    if (!this.#hasWarned) this.#warnings.push({ subject: "other_child", message });
+    this.#hasWarned = true;
   }
 
   #plan(kind: Plan["kind"], names: string[], all: readonly Member[], facts: Facts): Plan {
     const plan: Plan = { kind, names, missing: [] };
-    const isNew = names.map((name, index) => !this.#journal.take(checkedName(name, "a step's name"), all[index]?.kind as string));
+    const isNew = names.map((name, index) => !this.#journal.take(checkedStepName(name), all[index]?.kind as string));
     if (!isNew.includes(true)) return plan;
     // New races get negative numbers, which can't clash with the cluster's.
     const race = kind === "race" ? -++this.#races : undefined;
@@ -194,29 +183,31 @@ export class Planner {
       step.handled = handled;
       plan.missing.push(step);
     }
-    this.#takeFromInbox(plan.missing);
+    if (plan.missing.some(({ name }) => !this.#journal.claimed(name))) plan.position = this.#unasked.position;
+    this.#takeFromInbox(plan);
     return plan;
   }
 
-  #timed(name: string, { kind, signal, digest, end: makeEnd }: Member, isSkipped: boolean, { now }: Facts): NewStep {
+  #timed(name: string, { kind, signal, end: makeEnd }: Member, isSkipped: boolean, { now }: Facts): NewStep {
     const end = isSkipped ? { ms: 0 } : (makeEnd?.() as End);
     const fields = { signal, [kind === "sleep" ? "delay_ms" : "timeout_ms"]: end.ms, until: end.until };
     this.#journal.reserve(name, signal);
-    const step = newStep(name, kind, members({ ...fields, digest: this.#hasDigests ? digest?.() : undefined }));
+    const step = newStep(name, kind, members(fields));
     Object.assign(step.known, { signal, due: dueAt(end, now) });
     return step;
   }
 
   #child(name: string, { digest }: Member, child: Child): NewStep {
     const board = child.board();
-    const fields = members({ detach: child.detach ? true : undefined, digest: this.#hasDigests ? digest?.() : undefined });
+    const fields = members({ detach: child.detach ? true : undefined, digest: digest?.() });
     this.#journal.reserve(name, board);
     return { ...newStep(name, "child", `,"job":${child.text()}${fields}`), board };
   }
 
   /** Only this run can take a signal that came with the claim, so the outcome is known without a suspension. */
-  #takeFromInbox(steps: NewStep[]): void {
-    const signal = this.#journal.takeSignal(steps.flatMap(({ known }) => known.signal ?? []));
+  #takeFromInbox({ missing: steps, position = Infinity }: Plan): void {
+    const names = steps.flatMap(({ known }) => known.signal ?? []);
+    const signal = this.#journal.takeSignal(names, this.#unasked.existAfter(position));
     if (!signal) return;
     const winner = steps.find(({ known }) => known.signal === signal.name) as NewStep;
     for (const { known } of steps) known.state = "withdrawn";

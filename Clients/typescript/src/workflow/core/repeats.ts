@@ -37,8 +37,6 @@ export interface Choice {
   /** The recorded steps of a wait that can't be told from this one, and of the one that it has got, if any. */
   readonly twin?: WireStep | undefined;
   readonly own?: WireStep | undefined;
-  /** The job has passed that step with another signal. */
-  readonly isRenamed?: boolean;
 }
 
 const NUMBERED = /^(.+)#([1-9]\d*)$/s;
@@ -54,7 +52,7 @@ function isRenamed(next: Entry | undefined, first: Entry | undefined, wanted: Wa
   const wait = next?.steps[0];
   if (!next || next.isRace || !wanted.signal || !wait?.signal || wait.signal === wanted.signal) return false;
   // The recorded wait is from elsewhere in the code, such as the handling of an error that no longer occurs.
-  if (wait.digest && wait.digest !== wanted.digest?.()) return false;
+  if (wait.digest) return false;
   // Waits with the new signal that began afterwards are a loop's later rounds.
   return (wait.state === "done" || wait.state === "timed_out") && (!first || precedes(next, first));
 }
@@ -114,12 +112,12 @@ export class Repeats {
     const isChangedRace = isRace && next?.isRace && !fits(next) && (!entry || precedes(next, entry)) && !this.#isSkipped(next);
     if (hasOldSignal || (isChangedRace && this.#journal.progress.keptWinner(next.steps, wanted) !== undefined)) entry = next;
     let number = entry?.number ?? series.lowest;
-    // By position, since a duration may be computed. But another signal's step is never this wait's: a strict run
-    // takes it only to hold the job.
+    // By position, since a duration may be computed. But another signal's step is never this wait's, and is taken only to hold
+    // the job. If errors are unrecorded, it may be from the handling of one.
     for (; !entry; number++) {
       if (taken.has(number)) continue;
       const there = unused.find((each) => each.number === number);
-      if (there && hasKinds(there) && !fits(there) && !this.#journal.isStrict) continue;
+      if (there && hasKinds(there) && !fits(there) && this.#journal.lacksErrors) continue;
       entry = there;
       break;
     }
@@ -127,16 +125,13 @@ export class Repeats {
     series.previous = entry ?? previous;
     for (taken.add(number); taken.has(series.lowest); ) series.lowest++;
     const twin = (same && unused.find(isSame)) ?? (previous && isSame(previous) ? previous : undefined);
-    return { name: numbered(given, number), twin: twin?.steps[0], own: entry?.steps[0], isRenamed: hasOldSignal };
+    return { name: numbered(given, number), twin: twin?.steps[0], own: entry?.steps[0] };
   }
 
-  /**
-   * Whether this run has gone past a race without asking for it. Without `strict`, unchanged code does that if the race was part
-   * of handling an error that no longer occurs.
-   */
+  /** Whether this run has gone past a race without asking for it, as if that was part of handling an unrecorded error. */
   #isSkipped({ steps }: Entry): boolean {
     const winner = steps.find(({ state }) => state !== "withdrawn");
-    return !this.#journal.isStrict && (winner?.order ?? Infinity) < this.#turns.latest;
+    return this.#journal.lacksErrors && (winner?.order ?? Infinity) < this.#turns.latest;
   }
 
   /** If the handler itself has chosen a name like "order#17", that isn't a repeat of "order". */

@@ -6,20 +6,31 @@
 
 import { final, hasCode, invalid, JobboardError } from "../../values/error.js";
 import { encode, members, parseJson } from "../../values/json.js";
-import { checkedName, shown } from "../../values/text.js";
+import { shown } from "../../values/text.js";
 import { Attempts } from "./attempts.js";
-import { demandFormatFive, hasFormatFive, type ReplayedJob } from "./claimed-job.js";
+import { storedStep } from "./checkpoint.js";
+import { hasSteps, type ReplayedJob } from "./claimed-job.js";
 import { Journal } from "./journal.js";
 import { positionOfChild } from "./members.js";
 import { type Plan, Planner, type Warning } from "./planner.js";
 import { Postponement } from "./postponement.js";
-import { childFailed, remedy, resultOf, stepsBehind, timedOut } from "./step-errors.js";
-import { batches, type Continue, MAX_AT_ONCE, type NewStep, newStep, type RecordedStep, type Suspend } from "./steps.js";
+import { checkedStepName, childFailed, resultOf, timedOut } from "./step-errors.js";
+import {
+  batches,
+  type Continue,
+  isInternal,
+  MAX_AT_ONCE,
+  type NewStep,
+  newStep,
+  type RecordedStep,
+  type Suspend,
+} from "./steps.js";
 import { type Turn, TurnQueue } from "./turn-queue.js";
+import { UnaskedSteps } from "./unrecorded-errors.js";
 import { hasPassed, skippedVersion, VERSION_STEP } from "./versions.js";
 
-/** A replay without a turn gets its outcome at once. */
-export type StepAnswer = { kind: "run" | "postpone" } | { kind: "replay"; step: RecordedStep; turn: Turn | undefined };
+/** A replay without a turn gets its outcome at once. A deferred step may run once `takeReleased` returns it. */
+export type StepAnswer = { kind: "run" | "postpone" | "defer" } | { kind: "replay"; step: RecordedStep; turn: Turn | undefined };
 
 const mayReplaceWait = ({ kind, missing: [step] }: Plan) =>
   step !== undefined && (kind === "race" || step.known.kind === "signal");
@@ -35,61 +46,86 @@ export class Replay {
   readonly warnings: Warning[] = [];
   /** The details with which the job is to start again, as JSON. */
   next: string | undefined;
-  /** The step that has just failed without a record. The shell clears it when the next request begins. */
+  /** The first step whose error the handler has got in this run. */
   failedStep: string | undefined;
-  /** Why a strict run must hold its job. No new step starts then. */
+  /** Why the run must hold its job. No new step starts then. */
   hold: string | undefined;
-  /** A step of a strict run was left to the next run, since the worker is stopping. */
+  /** A step was left to the next run, since the worker is stopping. */
   isCutShort = false;
   readonly #job: ReplayedJob;
   /** The waits that aren't over. */
   readonly #waiting = new Set<Plan>();
   #hasCheckedVersions = false;
-  /** The steps of the last call that has failed, and whether the last step since then has failed too. */
-  #failedChildren: string[] = [];
-  #hasStepFailed = false;
+  readonly #unasked: UnaskedSteps;
+  /** The new steps that wait for other branches to ask for later ones, and how far their own had come. */
+  readonly #deferred = new Map<string, number>();
 
-  constructor(job: ReplayedJob, isStrict = false) {
+  constructor(job: ReplayedJob) {
     this.#job = job;
-    this.journal = new Journal(job, isStrict);
+    this.journal = new Journal(job);
     this.attempts = new Attempts(this.journal);
-    this.planner = new Planner(job, this.journal, this.turns, this.warnings);
+    this.#unasked = new UnaskedSteps(job, this.journal, this.turns);
+    this.planner = new Planner(job, this.journal, this.turns, this.#unasked, this.warnings);
+  }
+
+  /** Whether the job has steps of its own, from this run or an earlier one. */
+  get hasSteps(): boolean {
+    const isOwn = ({ name, attempt_of: owner }: RecordedStep) => owner || !isInternal(name);
+    return hasSteps(this.#job) || [...this.journal.steps.values()].some(isOwn) || this.attempts.missing.length > 0;
   }
 
   // Steps with a function
 
-  /** `isLate`: the run has used much of its time limit, and no other step encloses this one. */
-  step(name: string, isLate: boolean): StepAnswer {
-    const step = this.journal.take(checkedName(name, "a step's name"), "value");
-    if (!step) {
-      this.journal.reserve(name);
-      return { kind: this.postponement.takes(name, isLate) ? "postpone" : "run" };
+  /** `isLate`: the run has used much of its time limit. `isInner`: another step encloses this one. */
+  step(name: string, isLate: boolean, isInner = false): StepAnswer {
+    // A checkpoint may have a result under any name.
+    const step = this.journal.take(storedStep(this.#job, name) ? name : checkedStepName(name), "value");
+    if (step) {
+      const order = step.order ?? this.journal.estimates.turnOf([name], this.turns.reached);
+      if (!order) this.#unasked.pass([name]);
+      return { kind: "replay", step, turn: order ? { order, isReplay: true } : undefined };
     }
-    const order = step.order ?? this.journal.estimates.turnOf([name], this.turns.reached);
-    return { kind: "replay", step, turn: order ? { order, isReplay: true } : undefined };
+    this.journal.reserve(name);
+    const { position } = this.#unasked;
+    const hasBegun = isInner || this.journal.claimed(name) || this.attempts.count(name) > 0;
+    if (hasBegun || !this.#unasked.existAfter(position))
+      return { kind: this.postponement.takes(name, isLate && !isInner) ? "postpone" : "run" };
+    this.#deferred.set(name, position);
+    return { kind: "defer" };
   }
 
-  /** The result of a recorded step whose turn has come. It throws a kept error. */
-  replayed(step: RecordedStep, hasCause = true): unknown {
-    this.#hasStepFailed = step.state !== "done";
-    if (step.state === "failed") this.journal.raise([step.name]);
-    return resultOf(step, this.#job, hasCause, this.journal.isStrict);
+  /** The deferred steps that may now run. */
+  takeReleased(): string[] {
+    const names = [...this.#deferred].flatMap(([name, position]) => (this.#unasked.existAfter(position) ? [] : [name]));
+    for (const name of names) this.#deferred.delete(name);
+    return names;
   }
 
-  /** Whether a strict run may begin a step or its next attempt. If not, that branch goes no further. */
+  /** The result of a recorded step whose turn has come. It throws a recorded error. */
+  replayed(step: RecordedStep): unknown {
+    if (step.state === "failed") this.#raise(step.name);
+    return resultOf(step, this.#job);
+  }
+
+  #raise(name: string): void {
+    this.failedStep ??= name;
+    this.journal.raise([name]);
+  }
+
+  /** Whether the run may begin a step or its next attempt. If not, that branch goes no further. */
   mayBegin(isStopping: boolean): boolean {
     this.isCutShort ||= isStopping;
     return !this.isCutShort && this.hold === undefined;
   }
 
-  /** The record of a step's result or kept error. `recorded` gives the value as later runs will get it, once it is accepted. */
+  /** The record of a step's result or last error. `recorded` gives the value as later runs will get it, once it is accepted. */
   record(name: string, kind: "value" | "error", value: unknown, duration?: number): { step: NewStep; recorded(): unknown } {
     const text = encode(value, "the result");
     const step = newStep(name, kind, `,"value":${text}${duration ? `,"duration_ms":${duration}` : ""}`);
     const recorded = () => {
       this.journal.grow(text);
       // The next attempt of an enclosing step replays it.
-      if (this.journal.isStrict) step.known.value = parseJson(text);
+      step.known.value = parseJson(text);
       return parseJson(text);
     };
     return { step, recorded };
@@ -110,16 +146,14 @@ export class Replay {
   /** The handler gets the outcome of a step that has run. */
   ended(name: string): void {
     this.postponement.stepEnded(name);
-    if (!this.journal.steps.has(name) && !this.journal.isStrict) this.failedStep = name;
-    if (this.journal.steps.get(name)?.state === "failed") this.journal.raise([name]);
-    this.#hasStepFailed = this.journal.steps.get(name)?.state !== "done";
+    if (this.journal.steps.get(name)?.state === "failed") this.#raise(name);
   }
 
   // Versions
 
   /** The name of a version's step, and its answer if that is recorded. */
   version(given: string): { name: string; isNew: boolean | undefined } {
-    const name = checkedName(VERSION_STEP + checkedName(given, "a version's name"), "a step's name");
+    const name = checkedStepName(VERSION_STEP + checkedStepName(given, "a version's name"));
     const step = this.journal.take(name, "value");
     return { name, isNew: step && resultOf(step, this.#job) === true };
   }
@@ -139,11 +173,6 @@ export class Replay {
 
   // Waits
 
-  /** Call this before checking a request's arguments: their errors trash the job, but this one allows a retry. */
-  demand(request: "first" | "continueWith"): void {
-    demandFormatFive(this.#job, request);
-  }
-
   /**
    * `replay`: the plan is settled. `record`: a signal in the inbox settles it, once its missing steps are sent. `wait`: it is
    * pending until `takeEnded` returns it.
@@ -162,7 +191,8 @@ export class Replay {
   /** The steps of the waits that the cluster lacks. A job that is held, or may yet be, must not be left with them. */
   get missing(): NewStep[] {
     if (this.hold !== undefined) return this.attempts.missing;
-    const isInDoubt = (plan: Plan) => this.#hasGrown(plan) || (mayReplaceWait(plan) && this.journal.unaskedWait !== undefined);
+    const isInDoubt = (plan: Plan) =>
+      this.#isAhead(plan) || this.#hasGrown(plan) || (mayReplaceWait(plan) && this.journal.unaskedWait !== undefined);
     return [...this.#waiting].flatMap((plan) => (isInDoubt(plan) ? [] : plan.missing));
   }
 
@@ -188,6 +218,7 @@ export class Replay {
     const steps = names.map((name) => this.journal.recorded(name));
     const known = steps.reduce((last, step) => Math.max(last, step.order ?? 0), 0);
     const order = known || this.journal.estimates.turnOf(names, this.turns.reached);
+    if (!order) this.#unasked.pass(names);
     const isReplay = names.every((name) => this.journal.claimed(name));
     const isIncomplete = steps.some((step) => step.referenced) && !steps.some((step) => step.state === "failed");
     return { turn: order ? { order, isReplay } : undefined, isIncomplete };
@@ -199,9 +230,7 @@ export class Replay {
     const steps = kind === "race" ? all.filter(({ state }) => state !== "withdrawn").slice(0, 1) : all;
     const failed = steps.filter(({ state }) => state === "failed");
     if (failed.length > 0) {
-      this.#failedChildren = failed.map(({ name }) => name);
-      this.#hasStepFailed = false;
-      this.journal.raise(this.#failedChildren);
+      this.journal.raise(failed.map(({ name }) => name));
       throw childFailed(failed);
     }
     const [step] = steps;
@@ -233,8 +262,10 @@ export class Replay {
       const message = `has passed the version ${shown(name)}, which this worker's code doesn't ask for; is it older?`;
       if (name) this.warnings.push({ subject: "older_code", message });
     }
-    if (this.journal.isStrict && this.hasWaits && !isBusy && this.hold === undefined) {
-      const reason = [...this.#waiting].find((plan) => this.#hasGrown(plan))?.growth ?? this.#forsakenWait();
+    if (!isBusy && this.hold === undefined) {
+      const growth = [...this.#waiting].find((plan) => this.#hasGrown(plan))?.growth;
+      // The recorded steps may come after one that was left out.
+      const reason = growth ?? (this.isCutShort ? undefined : (this.#forsakenWait() ?? this.#otherPath()));
       if (reason !== undefined && !hasWaited) return "doubt";
       this.hold = reason;
     }
@@ -255,11 +286,20 @@ export class Replay {
 
   /** A new wait seems to replace a recorded one, which would take the job's signal or has taken it already. */
   #forsakenWait(): string | undefined {
-    // The recorded wait may come after the step that was left out.
-    if (this.isCutShort) return undefined;
     const added = [...this.#waiting].find(mayReplaceWait)?.missing[0];
     const old = added && this.journal.unaskedWait;
     return old && `the job has the wait ${shown(old)}, but the code now waits in ${shown(added.name)} instead`;
+  }
+
+  #isAhead({ position = Infinity, missing }: Plan): boolean {
+    return missing.length > 0 && this.#unasked.existAfter(position);
+  }
+
+  /** A new step or wait comes before recorded ones that no branch asks for. */
+  #otherPath(): string | undefined {
+    for (const [name, position] of this.#deferred) return this.#unasked.reason(name, position);
+    const plan = [...this.#waiting].find((each) => this.#isAhead(each));
+    return plan && this.#unasked.reason((plan.missing[0] as NewStep).name, plan.position as number);
   }
 
   /** The ending of a run that was left at `continueWith`, if it was. A step between two attempts must end first. */
@@ -289,21 +329,5 @@ export class Replay {
     plans.sort((a, b) => Number(a.kind === "children") - Number(b.kind === "children"));
     const names = plans.flatMap((plan) => pending(plan).slice(plan.kind === "race" ? 0 : -1));
     return { action: "record", steps, names: names.slice(0, MAX_AT_ONCE), needsAll: false };
-  }
-
-  /** The failed steps that have made the handler throw `error`, and that a restore should therefore repeat. */
-  unhandled(error: unknown, isTrashed: boolean): string[] {
-    if (!hasFormatFive(this.#job)) return [];
-    if (this.journal.isStrict) return stepsBehind(error).slice(0, MAX_AT_ONCE);
-    // The handler may have given up on its children with an error of its own.
-    const children = this.#failedChildren;
-    const isGivenUp = children.length > 0 && !this.#hasStepFailed && !this.journal.hasWaitedAfter(children);
-    const names = new Set([...stepsBehind(error), ...(isGivenUp ? children : [])]);
-    const [child] = children;
-    if (isTrashed && child !== undefined && !names.has(child) && this.journal.hasWaitedAfter(children)) {
-      const problem = `has gone on after its child in the step ${shown(child)} failed, so a plain restore won't call that again`;
-      this.warnings.push({ subject: "kept_failure", message: `${problem}; ${remedy(child, this.#job)}` });
-    }
-    return [...names].slice(0, MAX_AT_ONCE);
   }
 }

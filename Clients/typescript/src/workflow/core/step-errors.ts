@@ -2,11 +2,10 @@
 
 import { final, isError, JobboardError, jobFailed } from "../../values/error.js";
 import { encode, parseJson } from "../../values/json.js";
-import { cut, failureText, messageOf, shown } from "../../values/text.js";
-import { hasFormatFive, type ReplayedJob } from "./claimed-job.js";
+import { checkedName, cut, failureText, messageOf, shown } from "../../values/text.js";
+import type { ReplayedJob } from "./claimed-job.js";
 import type { RecordedStep } from "./steps.js";
 
-const MAX_ATTRIBUTES = 64;
 /** The room for an error's details; and in an attempt, of which there may be many, for each of message and details. */
 const DETAILS_BYTES = 64 << 10;
 const ATTEMPT_BYTES = 1 << 10;
@@ -19,22 +18,42 @@ function recorded(error: JobboardError, steps: string[]): JobboardError {
   return final(error);
 }
 
-/** The failed steps behind an error, its causes and the members of its groups. */
-export function stepsBehind(thrown: unknown): string[] {
+/** The mistakes that a deployment can mend. They hold a job that has steps, instead of trashing it. */
+const misuses = new WeakSet<Error>();
+
+export function misuse(error: Error): Error {
+  misuses.add(error);
+  return final(error);
+}
+
+export function checkedStepName(name: string, what = "a step's name"): string {
+  try {
+    return checkedName(name, what);
+  } catch (error) {
+    throw misuse(error as Error);
+  }
+}
+
+/** An error, its causes and the members of its groups. */
+function errorsBehind(thrown: unknown): Error[] {
   const errors = new Set([thrown]);
-  const steps = new Set<string>();
   try {
     for (const error of errors) {
       if (!isError(error) || errors.size > 10_000) continue;
-      for (const step of origins.get(error) ?? []) steps.add(step);
       const { cause, errors: members } = error as { cause?: unknown; errors?: unknown };
       for (const inner of [cause, ...(Array.isArray(members) ? members : [])]) errors.add(inner);
     }
   } catch {
     // A getter of the user's error has thrown.
   }
-  return [...steps];
+  return [...errors].filter(isError);
 }
+
+export const misuseBehind = (thrown: unknown): Error | undefined => errorsBehind(thrown).find((error) => misuses.has(error));
+
+export const stepsBehind = (thrown: unknown): string[] => [
+  ...new Set(errorsBehind(thrown).flatMap((error) => origins.get(error) ?? [])),
+];
 
 export function timedOut({ name, signal }: RecordedStep): JobboardError {
   const message = `the signal ${shown(signal)} has not come in time`;
@@ -50,35 +69,9 @@ export function childFailed(failed: readonly RecordedStep[]): JobboardError {
 }
 
 /** A plain restore or retry doesn't repeat a step that has run. */
-export function remedy(step: string, { uuid, board }: ReplayedJob): string {
+function remedy(step: string, { uuid, board }: ReplayedJob): string {
   const word = /^\w[\w.:-]*$/.test(step) ? ` ${step}` : `='${step.replaceAll("'", "'\\''")}'`;
   return `to repeat it, run: jobboard restore ${uuid} --board ${board} --from-step${word}`;
-}
-
-/**
- * What is stored of a kept error's properties, so that code which reads `cause.response.status` works in later runs. Texts other
- * than a `code` may be secrets.
- */
-function attributesOf(error: unknown): object {
-  const attributes = {};
-  const queue: [from: unknown, to: object, depth: number][] = [[isError(error) ? error : {}, attributes, 0]];
-  let room = MAX_ATTRIBUTES;
-  for (const [from, to, depth] of queue) {
-    for (const [key, { value, enumerable }] of Object.entries(Object.getOwnPropertyDescriptors(from))) {
-      const isObject = typeof value === "object" && value !== null && depth < 3 && !ArrayBuffer.isView(value);
-      const isCode = key === "code" && typeof value === "string" && /^[ -~]{0,64}$/.test(value);
-      const isKept = isObject || isCode || typeof value === "boolean" || Number.isFinite(value);
-      if (!enumerable || !isKept || !/^[A-Za-z]\w{0,63}$/.test(key) || room-- <= 0) continue;
-      const kept = isObject ? (Array.isArray(value) ? [] : {}) : value;
-      Object.assign(to, { [key]: kept });
-      if (isObject && !Array.isArray(value)) queue.push([value, kept, depth + 1]);
-    }
-  }
-  return attributes;
-}
-
-function typeAndMessage(error: unknown): { type: string; message: string } {
-  return { type: isError(error) ? error.constructor.name : "Error", message: failureText(messageOf(error)) };
 }
 
 function detailsOf(error: unknown, room: number): { details?: unknown } {
@@ -90,30 +83,17 @@ function detailsOf(error: unknown, room: number): { details?: unknown } {
   }
 }
 
-/** What a strict run records of an error: as a step's last, and as JSON for an attempt. */
+/** What a run records of an error: as a step's last, and as JSON for an attempt. */
 export interface StoredError {
   readonly whole: object;
   readonly short: string;
 }
 
 export function storedError(error: unknown): StoredError {
-  const { type, message } = typeAndMessage(error);
+  const type = isError(error) ? error.constructor.name : "Error";
+  const message = failureText(messageOf(error));
   const short = { type, message: cut(message, ATTEMPT_BYTES), ...detailsOf(error, ATTEMPT_BYTES) };
   return { whole: { type, message, ...detailsOf(error, DETAILS_BYTES) }, short: encode(short, "the error") };
-}
-
-/** What is stored of an error without `strict`. Before format 5 it always has attributes, unlike those of 0.4.0. */
-export function keptError(error: unknown, job: ReplayedJob): object {
-  const attributes = attributesOf(error);
-  const kept = typeAndMessage(error);
-  return Object.keys(attributes).length > 0 || !hasFormatFive(job) ? { ...kept, attributes } : kept;
-}
-
-/** A later run has only what was kept. An error that 0.4.0 may have stored gets no cause, as in that release. */
-function standIn({ value, order }: RecordedStep): { cause?: Error } {
-  const { type = "an error", message = "", attributes } = fieldsOf(value);
-  if (!attributes && !order) return {};
-  return { cause: Object.assign(new Error(messageOf(message)), attributes, { name: messageOf(type) }) };
 }
 
 /** Another program may have kept any value. */
@@ -121,11 +101,12 @@ function fieldsOf(kept: unknown): { type?: unknown; message?: unknown; attribute
   return typeof kept === "object" && kept !== null ? kept : { message: kept };
 }
 
-export function stepFailed(step: string, kept: unknown, options: { cause?: unknown }, isStrict = false): JobboardError {
-  const { type = "an error", message = "", details: own } = fieldsOf(kept);
-  const details = { step, type, message, ...(isStrict && own !== undefined && { details: own }) };
+export function stepFailed(step: string, kept: unknown): JobboardError {
+  // Workers up to 0.6.0 could store an error's properties as `attributes`.
+  const { type = "an error", message = "", attributes, details: own = attributes } = fieldsOf(kept);
+  const details = { step, type, message, ...(own !== undefined && { details: own }) };
   const text = `the step ${shown(step)} has thrown ${messageOf(type)}: ${messageOf(message)}`;
-  return recorded(new JobboardError("step_failed", text, { ...options, details }), [step]);
+  return recorded(new JobboardError("step_failed", text, { details }), [step]);
 }
 
 export function unstored(step: string, refusal: JobboardError, job: ReplayedJob): JobboardError {
@@ -134,9 +115,9 @@ export function unstored(step: string, refusal: JobboardError, job: ReplayedJob)
   return final(new JobboardError(refusal.code, `${problem}. ${advice}. Then, ${remedy(step, job)}`));
 }
 
-export function resultOf(step: RecordedStep, job: ReplayedJob, hasCause = true, isStrict = false): unknown {
+export function resultOf(step: RecordedStep, job: ReplayedJob): unknown {
   if (step.state === "done") return step.value;
-  if (step.state === "failed") throw stepFailed(step.name, step.value, hasCause && !isStrict ? standIn(step) : {}, isStrict);
+  if (step.state === "failed") throw stepFailed(step.name, step.value);
   const problem = `an earlier run has done it, but couldn't store its result; ${remedy(step.name, job)}`;
   throw final(new JobboardError("too_large", `the step ${shown(step.name)} was not started: ${problem}`));
 }

@@ -10,8 +10,7 @@ export const MAX_AT_ONCE = 1000;
 export const MAX_BYTES = 1 << 20;
 
 /** Whether a step is a library's own, and not the job's work. */
-export const isInternal = (name: string): boolean =>
-  /^\$(version:|schema:|attempt:|retry#parts:|refused outcome$|retry(#\d+)?$)/.test(name);
+export const isInternal = (name: string): boolean => /^\$(version:|schema:|attempt:|retry#|refused outcome$|retry$)/.test(name);
 
 export type RecordedStep = Omit<WireStep, "started_on" | "ended_on"> & {
   /** When a wait that this run has recorded ends, by this machine's clock. */
@@ -26,7 +25,7 @@ export interface NewStep {
   readonly board?: string;
   /** What this run knows of it once it is recorded. */
   readonly known: RecordedStep;
-  /** In a strict run: the steps whose errors the handler had got when it began this one. */
+  /** The steps whose errors the handler had got when it began this one. */
   handled?: readonly string[] | undefined;
 }
 
@@ -45,7 +44,7 @@ export interface Continue {
   readonly members: string;
 }
 
-/** The ending of a strict run that can't go on. The job is offered again later. */
+/** The ending of a run that can't go on. The job is offered again later. */
 export interface Hold {
   readonly action: "hold";
   readonly reason: string;

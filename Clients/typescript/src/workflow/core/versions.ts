@@ -1,7 +1,6 @@
 // `run.version` tells a job that had passed a point before the call was deployed from one that hadn't.
 
 import type { WireStep } from "../../net/wire.js";
-import { digestOfText } from "../../values/digest.js";
 import { storedNames } from "./checkpoint.js";
 import type { ReplayedJob } from "./claimed-job.js";
 import type { Journal } from "./journal.js";
@@ -32,17 +31,9 @@ export function* hasPassed(job: ReplayedJob, journal: Journal, turns: TurnQueue)
   for (const [name, order] of later.sort(([, a], [, b]) => a - b || 0)) {
     if (journal.isUsed(name)) continue;
     yield { order };
-    if (!journal.isUsed(name) && !wasPause(name, journal)) return true;
+    if (!journal.isUsed(name) && !journal.wasPause(name)) return true;
   }
   return false;
-}
-
-/** Whether a step is a sleep that followed the failure of a step which this run has asked for. */
-function wasPause(name: string, journal: Journal): boolean {
-  const sleep = journal.claimed(name);
-  if (sleep?.kind !== "sleep" || !sleep.digest) return false;
-  const isLater = (step: string) => !journal.claimed(step) || journal.offset(step) > journal.offset(name);
-  return [...journal.used].some((step) => isLater(step) && digestOfText(step) === sleep.digest);
 }
 
 /** The name of a change that the job has gone through, and that this run's code should have asked for by now. */
