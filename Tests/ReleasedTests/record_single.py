@@ -95,7 +95,8 @@ def record_held(program: Path, folder: Path) -> None:
         writer, lost = Writer(cluster.start()), cluster.folder / "lost"
         lost.mkdir()
         for board in boards:
-            writer.do(board.add(large_job(board, "lost")), ERASE)
+            # This drops the log. It may then refuse to go on, because of the job that is lost already.
+            writer.do(board.add(large_job(board, "lost")), ERASE | {"shows": []})
             cluster.stop(1)
             for path in cluster.folder.glob("n1/details-0*"):
                 # The node uses the numbers again.

@@ -10,6 +10,7 @@ RELEASES = ROOT / "Tests/ReleasedTests/Releases"
 # The data of this commit needs a migration, and nothing else of it is recorded.
 UNNUMBERED = RELEASES / "8e58e42"
 NUMBERED = sorted(RELEASES.glob("*.*.*"))
+LAST = NUMBERED[-1]
 # These have every kind of record; 0.1.0 had no Python packages, backups, TLS or changes of members.
 SINCE_0_2 = [release for release in NUMBERED if release.name != "0.1.0"]
 # These also have work that their Python package has begun, and a stopped node.
@@ -28,7 +29,7 @@ def data_format(folder):
     """The newest format of the program that wrote a record."""
     if folder in FORMATS:
         return int(folder.name.removeprefix("format-"))
-    return {"0.1.0": 1, "0.2.0": 2, "0.3.0": 3, "0.4.0": 4, "0.5.0": 5}[folder.name]
+    return {"0.1.0": 1, "0.2.0": 2, "0.3.0": 3, "0.4.0": 4, "0.5.0": 5, "0.6.0": 6}[folder.name]
 
 
 # These also have large details on disk, the cluster `crowded`, and the folder `unusual`.

@@ -5,9 +5,9 @@ A step is a command (`run`, with `stdin` and `variables`) or a request (`http`, 
 `{token}`, `{cursor}`, `{id}`, `{uuid}` and `{session}` stand for the last value that an answer had under that key, and
 `{program}` for the program. A step with `commands` sends these to the leader in the binary protocol; see session_commands.py.
 
-Three kinds of step have no answer. `serve` writes a cluster file, has the running nodes reload it, and starts its other nodes.
-`beside` starts a node as a cluster of its own, with the cluster file `file`. `files` writes files that the release wrote; one
-that ends in `.token` sets `{token}`.
+Three kinds of step have no answer. `serve` writes a cluster file, has the running nodes reload it, and starts its other nodes
+with `options`. `beside` starts a node as a cluster of its own, with the cluster file `file`. `files` writes files that the release
+wrote; one that ends in `.token` sets `{token}`.
 
 An answer is `exit` (the exit code or status), `out` (a list of JSON values and other lines), and `error` (the code on standard
 error) or `fields` (the response's header fields). `above` names keys whose values must all exceed a number.
@@ -73,6 +73,7 @@ class Conversation:
 
     def perform(self, step):
         if "serve" in step:
+            self.cluster.options += step.get("options", [])
             return self._serve(step["serve"])
         if "beside" in step:
             return self._serve_beside(step["beside"], step["file"])
