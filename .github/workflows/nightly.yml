@@ -20,7 +20,6 @@ jobs:
           - Scripts/test --all
           - Scripts/prove sweeps
           - Scripts/prove mutants
-          - Scripts/prove releases
           - Scripts/prove python-versions
           # Other seeds each night. A failure names its seed.
           - Scripts/lab simulate --nodes 1,3,5,7 --seeds 2000 --seed ${{ github.run_number }}0000

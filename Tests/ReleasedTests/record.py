@@ -1,4 +1,4 @@
-"""Records a release: its conversations, its interface, its libraries' APIs, stored clusters, a backup and unfinished work.
+"""Records a release: its conversations, its interface, stored clusters, a backup and unfinished work.
 
     Scripts/check-python run Tests/ReleasedTests/record.py PROGRAM COMMIT
 
@@ -15,16 +15,15 @@ from contextlib import closing
 from pathlib import Path
 
 import interface
-import library_apis
-import python_api
-import record_format
 import record_languages
 import record_programs
 import record_restored
 import record_single
 import record_stopped
 import record_stored
+import record_unrecorded
 import scenarios
+import scenarios_attempts
 import scenarios_http
 import scenarios_races
 import scenarios_results
@@ -39,16 +38,17 @@ from steps import Conversation, marked_port
 REQUEST_TAGS = {*range(1, 14), 20, 21, 22, 30, 40, 50, 51, 60, 61, 70, 71, 72, 73, 80, 90, 100}
 WAIT_FOR_END, CANCEL = 8, 10
 # What each release since 0.3.0 has added.
-LATER = [scenarios_results, scenarios_workflows, scenarios_races]
+LATER = [scenarios_results, scenarios_workflows, scenarios_races, scenarios_attempts]
 CLIENT_COMMANDS = scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS + [step for each in LATER for step in each.COMMANDS]
 OTHER_COMMANDS = scenarios.OTHER_COMMANDS + [step for each in LATER for step in each.OTHER_COMMANDS]
 # Each has a name, the number of nodes, and steps.
 CONVERSATIONS = [
     ("commands", 1, CLIENT_COMMANDS + OTHER_COMMANDS),
-    ("http", 1, scenarios_http.ROUTES + [step for each in LATER for step in each.ROUTES]),
+    ("http", 1, scenarios_http.ROUTES + [step for each in LATER for step in each.ROUTES] + scenarios_attempts.HOLD),
     ("security", 1, scenarios.SECURITY + [step for each in LATER for step in each.ROLES]),
     ("members", 4, scenarios.MEMBERS),
     ("copy", 2, scenarios_results.COPY + scenarios_workflows.COPY),
+    ("clock", 1, scenarios_attempts.CLOCK),
 ]
 # No command sends these to a single node, or not in the same way twice. Each is a tag and a body.
 SPELLED_OUT = [
@@ -72,7 +72,7 @@ CLUSTER_FILES = [
         "secret_file": "secret", "http_hosts": ["jobs.example"], "http_origins": ["https://tools.example"], "data": "data",
         "insecure": True, "log_level": "warning", "heartbeat_ms": 100, "election_timeout_ms": 1000, "segment_bytes": 8 << 20,
         "journal_bytes": 1 << 20, "journal_days": 7, "memory_bytes": 64 << 20, "snapshot_bytes": 1 << 16,
-        "finished_bytes": 1 << 20, "http_idle_ms": 120_000,
+        "finished_bytes": 1 << 20, "http_idle_ms": 120_000, "backlog_bytes": 1 << 30,
     },
 ]
 
@@ -88,14 +88,15 @@ def tags(frames):
 
 def binary_conversation(program):
     with Cluster(program) as cluster:
-        proxy = wire.Proxy(marked_port(cluster), record_format.newest_format(program))
+        proxy = wire.Proxy(marked_port(cluster))
         cluster.environment["JOBBOARD_NODES"] = proxy.address
         talk = Conversation(cluster, free_port())
         for step in CLIENT_COMMANDS:
             talk.perform(step)
         cluster.spawn(["gateway", "--port", talk.http_port], stderr=subprocess.DEVNULL)
         wait_for(lambda: is_ready(talk.http_port), "the gateway")
-        for step in scenarios_http.THROUGH_GATEWAY + scenarios_workflows.EXCHANGES + scenarios_races.WORKFLOWS:
+        later = scenarios_workflows.EXCHANGES + scenarios_races.WORKFLOWS + scenarios_attempts.ROUTES
+        for step in scenarios_http.THROUGH_GATEWAY + later:
             talk.perform(step)
         # A wait whose HTTP client goes away is cancelled.
         waits = tags(proxy.frames).count(WAIT_FOR_END)
@@ -146,7 +147,7 @@ def without_steps(found, steps, sources):
     assert commands, "Docs/CommandReference.md lists no commands"
     yield from (name for name in set(commands) - NEED_NO_STEP if not any(line.startswith(f"{name} ") for line in lines))
     files = [*CLUSTER_FILES, *(step["serve"] for step in steps if "serve" in step)]
-    documented = {match[1] for line in read_lines(sources, "Configuration") if (match := re.match(r"\| `(\S+)` \|", line))}
+    documented = {match[1] for line in read_lines(sources, "Configuration") if (match := re.match(r"\| `([^`…]+)` \|", line))}
     yield from documented - KEYS_OF_EVERY_CLUSTER - {key for settings in files for key in keys(settings)}
 
 
@@ -174,9 +175,6 @@ def record(program, sources, folder):
         sys.exit(f"record.py: no step uses {', '.join(missing)}; add some to scenarios.py")
     records = {
         "interface": found,
-        "python": python_api.promised(python_api.listing(sources / "Clients")),
-        "go": library_apis.go_facts(sources / "Clients/go"),
-        "typescript": library_apis.typescript_declarations(sources / "Clients/typescript"),
         "binary": binary_conversation(program),
         **{name: conversation(program, steps, size) for name, size, steps in CONVERSATIONS},
     }
@@ -188,6 +186,7 @@ def record(program, sources, folder):
     record_stopped.record(program, folder / "stopped")
     record_programs.record(program, sources / "Clients/python", folder / "programs")
     record_languages.record(program, sources, folder / "programs")
+    record_unrecorded.record(program, sources, folder / "programs")
 
 
 def main():

@@ -18,6 +18,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import stored_archive
+import stored_attempts
 import stored_boards
 import stored_control
 import stored_details
@@ -25,7 +26,6 @@ import stored_exchanges
 import stored_flow
 import stored_races
 import stored_results
-import stored_strict
 import stored_upgrade
 import stored_workflows
 from Harness.cluster import Cluster
@@ -62,7 +62,7 @@ def old_topics(place, writer):
 
 
 def new_topics(place):
-    return stored_strict.topics(place) + stored_details.topics(place)
+    return stored_attempts.topics(place) + stored_details.topics(place)
 
 
 def put_clock_ahead(cluster, clock):

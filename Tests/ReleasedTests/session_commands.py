@@ -8,8 +8,8 @@ exist, and the commands are copies of earlier ones.
 import socket
 from contextlib import ExitStack
 
-from job_bytes import Reader, varint
 from jobboard._nodes import TIMEOUT, wait_for
+from varints import Reader, varint
 from wire import described
 
 _HELLO = b"JBCL\x01\x00\x01\x00\x00\x00\x00\x00\x00"

@@ -3,14 +3,12 @@
 import json
 import sys
 from contextlib import contextmanager
-from pathlib import Path
 
 from jobboard._nodes import TIMEOUT, Failure, ending, wait_for
 
 TASKS, WORKFLOWS, CELERY = "tasks_program", "workflows_program", "celery_program"
 TASK_WORKER = ["-m", "jobboard", f"{TASKS}:app"]
 WORKFLOW_WORKER = ["-m", "jobboard", f"{WORKFLOWS}:app"]
-STRICT_WORKER = [str(Path(__file__).with_name("strict_worker.py")), WORKFLOWS]
 CELERY_WORKER = ["-m", "celery", "-A", CELERY, "worker", "--pool", "solo", "--without-mingle", "--loglevel", "info"]
 
 
@@ -67,10 +65,10 @@ class Programs:
         self.cluster.succeed("restore", "--where", "name=rejected", "--board", "shop", "--yes", "--wait")
         return self._finish(TASK_WORKER)
 
-    def resume_workflows(self, is_strict=False):
+    def resume_workflows(self):
         (self.cluster.folder / "resumed").touch()
         self.run(f"{WORKFLOWS}.py")
-        return self._finish(STRICT_WORKER if is_strict else WORKFLOW_WORKER)
+        return self._finish(WORKFLOW_WORKER)
 
     def _finish(self, worker):
         calls = self._resume(worker, is_left=lambda _: False)

@@ -5,10 +5,10 @@ import json
 from scenarios import get, uuid
 from scenarios_races import KNOWS_RACES
 from session_commands import consume, continue_with, together
+from stored_attempts import KNOWS_ATTEMPTS, late_result
 from stored_exchanges import LARGE
 from stored_races import reset_under_hook
 from stored_steps import FILLER, TRASHED, Board, Topic, id_of
-from stored_strict import STRICT, late_result
 
 # An entry cancels 1,000 children, and a request calls as many.
 PER_ENTRY = 1000
@@ -53,5 +53,5 @@ def old_details(board):
 def topics():
     """The snapshot has hooks' jobs that wait for cancelled runs. `compacted` can't, since its log must not have those posts."""
     hooks = [reset_under_hook(Board("waiting-hook", KNOWS_RACES), "reset")]
-    hooks.append(late_result(Board("earlier-hook", STRICT), "restored", True))
+    hooks.append(late_result(Board("earlier-hook", KNOWS_ATTEMPTS), "restored", True))
     return [*hooks, old_details(Board("snapshot-large")), old_details(Board("log-large")), crowd()]

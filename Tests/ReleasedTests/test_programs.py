@@ -5,19 +5,16 @@ from Conformance.driver import LANGUAGES, Driver
 from Harness.cluster import Cluster, program
 from releases import SINCE_0_3, SINCE_0_4, load
 from stored_languages import finish
-from stored_programs import CELERY, Programs
+from stored_programs import CELERY, WORKFLOWS, Programs
 
 # These change whenever a schedule runs.
 COUNTERS = {"next", "last_run", "runs", "missed", "skipped", "live"}
+#: The changelog's upgrade step for a program that reads the cause of a kept error.
+READ_DETAILS = (
+    "return [isinstance(cause, Declined), cause.code, cause.status]",
+    'return [kept["type"] == "Declined", kept["details"]["code"], kept["details"]["status"]]',
+)
 
-in_both_modes = pytest.mark.parametrize("is_strict", [False, True], ids=["as written", "strict"])
-
-
-def started(cluster, is_strict):
-    cluster.start()
-    if is_strict:
-        cluster.succeed("upgrade", "finalize", "--yes")
-    return cluster
 
 
 def each_of(releases):
@@ -37,26 +34,26 @@ def test_a_worker_resumes_tasks_without_repeating_a_recorded_step(release):
     assert resumed == load(release / "programs/tasks.expected.json.xz")
 
 
-@in_both_modes
 @each_of(SINCE_0_4)
-def test_a_worker_finishes_suspended_workflows_without_repeating_a_step_or_a_child(release, is_strict):
+def test_a_worker_finishes_suspended_workflows_without_repeating_a_step_or_a_child(release):
     with Cluster.stored(program(), release / "programs/workflows.tar.xz") as cluster:
-        programs = Programs(started(cluster, is_strict))
-        before, resumed = programs.calls(), programs.resume_workflows(is_strict)
+        source = cluster.folder / f"{WORKFLOWS}.py"
+        source.write_text(source.read_text().replace("cause = error.__cause__", "kept = error.details").replace(*READ_DETAILS))
+        programs = Programs(cluster.start())
+        before, resumed = programs.calls(), programs.resume_workflows()
     assert before and not set(before) & set(resumed["calls"])
     assert resumed == load(release / "programs/workflows.expected.json.xz")
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("language", LANGUAGES)
-@in_both_modes
 @each_of(SINCE_0_4)
-def test_a_worker_finishes_the_workflows_that_each_library_has_suspended(release, language, is_strict):
+def test_a_worker_finishes_the_workflows_that_each_library_has_suspended(release, language):
     expected = load(release / "programs/languages.expected.json.xz")
-    waiting, variables = expected["waiting"], {"DRIVER_STRICT": "1" * is_strict}
+    waiting = expected["waiting"]
     assert {f"{each}: {wait}" for each in LANGUAGES for wait in ("sleep", "signal", "children")} <= waiting.keys()
     with Cluster.stored(program(), release / "programs/languages.tar.xz") as cluster:
-        finished = finish(started(cluster, is_strict), lambda board: Driver(language, board, **variables), waiting)
+        finished = finish(cluster.start(), lambda board: Driver(language, board), waiting)
     for name, end in finished["ends"].items():
         assert waiting[name]["run"] and (end["run"], end["failures"]) == (["ship"], 0), name
     assert finished == expected["finished"]

@@ -1,8 +1,7 @@
 """Records and replays the binary client protocol (Docs/Formats/Messages.md).
 
 A conversation is a list of frames in the order in which a proxy saw them. Each has its `connection`, and either `sent`, the
-client's bytes in hexadecimal, or `answer`, the node's bytes as `described` returns them. That leaves out what was
-added after the release, which is named by its newest `data_format`.
+client's bytes in hexadecimal, or `answer`, the node's bytes as `described` returns them.
 """
 
 import re
@@ -12,13 +11,13 @@ import time
 from collections import defaultdict
 from contextlib import ExitStack, suppress
 
-from job_bytes import Reader, without_additions
 from jobboard._nodes import TIMEOUT, free_port
 from matching import differences, relative_time
+from varints import Reader
 
 _HELLO = b"JBCL"
 _REFUSED, _STATUS, _EVENTS, _FAILED, _DIGEST, _ALIVE, _SESSIONS, _BULK_OPERATIONS = 6, 11, 14, 15, 17, 20, 21, 61
-_BOARDS, _EXPLANATION, _BACKUP, _FLOW = 19, 50, 90, 100
+_EXPLANATION, _BACKUP, _FLOW = 50, 90, 100
 # A time is a zigzag varint of six bytes until 2039.
 _TIME = re.compile(rb"([\x80-\xff]{5}[\x00-\x7f])")
 
@@ -99,57 +98,11 @@ def _without_warnings(explanation: bytes) -> bytes:
     return explanation.removesuffix(reader.rest) if flags & 1 << 3 else explanation
 
 
-def _without_oldest_claims(page: bytes) -> bytes:
-    """Since 0.6.0, a page of boards may end with a time or none for each, which older clients skip."""
-    reader = Reader(page)
-    if not (flags := reader.varint()) & 1 << 3:
-        return page
-    reader.varint(), flags & 1 and reader.string()
-    tail = rb"(?:\0|\x01%s){%d}\Z" % (_TIME.pattern, reader.varint())
-    return bytes([flags & ~(1 << 3)]) + re.sub(tail, b"", page[1:])
-
-
-def _without_history(hello, data_format):
-    """This extension is the last one. Clients before format 3 skip it."""
-    if not (history := re.search(rb"\x04.\d+(\.\d+){5}\Z", hello, re.S)):
-        return hello
-    if data_format >= 3:
-        return hello[: history.start()] + b"<history>"
-    return _without_last_extension(hello, history.start())
-
-
-def _without_exchanges(hello):
-    """Since 0.4.0, a node's hello ends with an empty extension that says that it knows exchanges."""
-    return _without_last_extension(hello, len(hello) - 2) if hello.endswith(b"\x05\x00") else hello
-
-
-def _without_strict(hello):
-    """Since 0.6.0, the last one is for the requests of strict workers."""
-    return _without_last_extension(hello, len(hello) - 2) if hello.endswith(b"\x07\x00") else hello
-
-
-def _without_hints(hello):
-    """Since 0.5.0, another follows, for the requests of format 5."""
-    return _without_last_extension(hello, len(hello) - 2) if hello.endswith(b"\x06\x00") else hello
-
-
-def _without_last_extension(hello, start):
-    reader = Reader(hello[8:])
-    reader.string(), reader.varint(), reader.varint() and reader.string(), reader.varint()
-    count = len(hello) - len(reader.rest)
-    return hello[:count] + bytes([hello[count] - 1]) + hello[count + 1 : start]
-
-
-def described(body, data_format=2):
+def described(body):
     """A node's frame without what varies: times, ports, measurements and the wording of errors."""
     if body.startswith(_HELLO):
-        body = _without_strict(body)
-        plain = _without_exchanges(earlier := _without_hints(body))
-        hello = {"number": "hello", "body": _text(_without_history(plain, data_format))}
-        hello |= {"knows exchanges": plain != earlier} if data_format >= 4 else {}
-        return hello | ({"knows format 5": earlier != body} if data_format >= 5 else {})
-    # These have no jobs, but their measurements and random bytes can look like the start of one.
-    reader = Reader(body if body[0] in (_STATUS, _DIGEST, _BACKUP) else without_additions(body, data_format))
+        return {"number": "hello", "body": _text(re.sub(rb"(?s)\x04.\d+(\.\d+){5}", b"<history>", body))}
+    reader = Reader(body)
     answer = {"tag": reader.take(1)[0], "number": reader.varint()}
     if answer["tag"] == _STATUS:
         return answer | _status(reader)
@@ -161,13 +114,6 @@ def described(body, data_format=2):
         reader.take(8)
     elif answer["tag"] == _ALIVE:
         answer |= {"session": reader.varint(), "hours": round(reader.varint() / 3_600_000)}
-        if data_format < 3:
-            # Those clients skip what follows the fences.
-            fences = reader.rest
-            reader.varints(reader.varint())
-            reader.rest = fences[: len(fences) - len(reader.rest)]
-    elif answer["tag"] == _BOARDS and data_format < 6:
-        reader.rest = _without_oldest_claims(reader.rest)
     elif answer["tag"] == _EXPLANATION:
         reader.rest = _without_warnings(reader.rest)
     elif answer["tag"] == _BACKUP:
@@ -210,8 +156,7 @@ def _send(connection, body):
 
 
 class _Connection:
-    def __init__(self, port, data_format, stack):
-        self._format = data_format
+    def __init__(self, port, stack):
         self._socket = stack.enter_context(socket.create_connection(("127.0.0.1", port), TIMEOUT))
         self._stream = stack.enter_context(self._socket.makefile("rb"))
         self._arrived = defaultdict(list)
@@ -229,15 +174,15 @@ class _Connection:
             if _is_pending(body):
                 self.send(self.last_request)
             elif not _is_keepalive(body):
-                answer = described(body, self._format)
+                answer = described(body)
                 self._arrived[answer["number"]].append(answer)
         return self._arrived[number].pop(0)
 
 
-def replay(frames, port, data_format):
+def replay(frames, port):
     """Sends a conversation's requests to a node. Returns the differences of the first answer that has any."""
     with ExitStack() as stack:
-        connections = defaultdict(lambda: _Connection(port, data_format, stack))
+        connections = defaultdict(lambda: _Connection(port, stack))
         for index, frame in enumerate(frames):
             connection = connections[frame["connection"]]
             if "sent" in frame:
@@ -255,12 +200,12 @@ def replay(frames, port, data_format):
 class Proxy:
     """Passes connections on to a node and keeps their frames."""
 
-    def __init__(self, node_port, data_format):
+    def __init__(self, node_port):
         self.frames = []
         #: The errors that have cost a frame. A client asks again, so they would go unnoticed.
         self.errors = []
         self.address = f"127.0.0.1:{(port := free_port())}"
-        self._node_port, self._format = node_port, data_format
+        self._node_port = node_port
         self._listener = socket.create_server(("127.0.0.1", port))
         threading.Thread(target=self._accept, daemon=True).start()
 
@@ -296,7 +241,7 @@ class Proxy:
                 elif _is_pending(body):
                     self.frames.remove(next(frame for frame in reversed(self.frames) if frame["connection"] == name))
                 elif not _is_keepalive(body):
-                    self.frames.append({"connection": name, "answer": described(body, self._format)})
+                    self.frames.append({"connection": name, "answer": described(body)})
                 # A client that learned the node's own address would go around the proxy.
                 _send(target, body.replace(f"127.0.0.1:{self._node_port}".encode(), self.address.encode()))
         with suppress(OSError):

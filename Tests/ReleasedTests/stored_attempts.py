@@ -1,4 +1,4 @@
-"""Stored state that format 6 added to claims and workflows: the rules of strict apps, last claims, and when a claim began."""
+"""Stored state that format 6 added to claims and workflows: attempts, holds, last claims, and when a claim began."""
 
 from scenarios import DETAILS, get
 from scenarios_races import CHARGE, KNOWS_RACES, LABEL
@@ -7,7 +7,7 @@ from stored_races import NEEDS_NEWER
 from stored_steps import CLAIMED, DAY, TRASHED, Board, Topic, child, job, names, wait
 from stored_workflows import state
 
-STRICT = {"headers": KNOWS_RACES["headers"] | {"Jobboard-Steps-Version": "3"}}
+KNOWS_ATTEMPTS = {"headers": KNOWS_RACES["headers"] | {"Jobboard-Steps-Version": "3"}}
 BEGUN, REQUIRED, REPLAYED = '"strict": "begun"', '"strict": "required"', '"idempotency-replayed": "true"'
 UNKNOWN, LATE = "outcome unknown", '"late": true'
 DECLINED = {"name": "card", "kind": "error", "value": {"type": "Declined"}, "duration_ms": 7}
@@ -221,4 +221,4 @@ def running(board: Board) -> Topic:
 
 def topics(place: str) -> list[Topic]:
     kinds = (attempts, handled, holds, late_results, last_claims, running)
-    return [topic(Board(f"{place}-{topic.__name__}", STRICT)) for topic in kinds]
+    return [topic(Board(f"{place}-{topic.__name__}", KNOWS_ATTEMPTS)) for topic in kinds]

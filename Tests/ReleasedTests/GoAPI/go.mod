@@ -1,3 +1,0 @@
-module jobboard.example/api
-
-go 1.23
