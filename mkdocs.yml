@@ -79,7 +79,6 @@ nav:
       - Budgets.md
       - Glossary.md
       - Compatibility.md
-      - Older apps and clusters: [Compatibility/*.md]
       - ../CHANGELOG.md
   - Internals:
       - ../ARCHITECTURE.md
