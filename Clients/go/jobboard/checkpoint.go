@@ -83,6 +83,9 @@ func withValue(checkpoint, value []byte, recorded []StepInfo) []byte {
 // keptSteps returns the steps that other libraries have stored in the checkpoint.
 func keptSteps(checkpoint []byte) (steps []replay.Step) {
 	m := envelope(checkpoint)
+	if m == nil {
+		return nil
+	}
 	for _, section := range [...][2]string{{wire.UnstoredKey, "unstored"}, {wire.ErrorsKey, "failed"}, {wire.StepsKey, "done"}} {
 		for name, value := range membersOf(m[section[0]]) {
 			steps = append(steps, replay.Step{Name: name, Kind: "value", State: section[1], Value: value})

@@ -14,7 +14,8 @@ import (
 func isTooOld(t *testing.T, err error) {
 	t.Helper()
 	is(t, err, jobboard.ErrUnsupported)
-	contains(t, err.Error(), "this cluster is older than format 6; upgrade its nodes to 0.6.0 and run 'jobboard upgrade finalize'")
+	contains(t, err.Error(), "this cluster is older than format 6; upgrade its nodes to 0.6.0 and run "+
+		"'jobboard upgrade finalize'")
 }
 
 func TestAnOlderClusterThatRefusesTheLibrarysKeyGetsOneLine(t *testing.T) {

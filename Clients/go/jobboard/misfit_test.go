@@ -50,3 +50,8 @@ func TestTheRecordOfAMisfitLeavesTheRestOfTheCheckpointAsItIs(t *testing.T) {
 func TestAJobWithoutAMisfitPaysNoAllocationForIt(t *testing.T) {
 	expect.Equal(t, testing.AllocsPerRun(100, func() { takeMisfit(nil) }), 0.0)
 }
+
+func TestAPlainJobPaysNoAllocationForTheSearchForUnrecordedErrors(t *testing.T) {
+	job := &JobInfo{}
+	expect.Equal(t, testing.AllocsPerRun(100, func() { job.unrecordedErrors() }), 0.0)
+}

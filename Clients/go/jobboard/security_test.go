@@ -121,3 +121,11 @@ func TestBadConfigurationsAreRefusedWithoutShowingTheToken(t *testing.T) {
 		equal(t, strings.Contains(err.Error(), token), false)
 	}
 }
+
+func TestAWorkerStopsIfItsFirstAnswerIsNotANodes(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t, through(t, func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+		_, _ = w.Write([]byte("<html>"))
+	}))
+	is(t, workerWith(client, nil).Run(ctx), jobboard.ErrBadAnswer)
+}

@@ -43,11 +43,10 @@ type session struct {
 
 // open returns a live session.
 func (s *session) open(ctx context.Context) (*ledger, *wire.Error) {
-	if !s.hasStarted {
-		if err := s.start(ctx); err != nil {
+	if s.who == "" {
+		if err := s.findName(ctx); err != nil {
 			return nil, err
 		}
-		s.hasStarted = true
 	}
 	l := s.live()
 	if l == nil {
@@ -59,7 +58,7 @@ func (s *session) open(ctx context.Context) (*ledger, *wire.Error) {
 			return nil, err
 		}
 		l = newLedger(answer.Token, sent.Add(s.config.TTL))
-		s.isRegistered = false
+		s.hasStarted, s.isRegistered = true, false
 		s.current.Store(l)
 	}
 	if !s.isRegistered {
@@ -72,8 +71,7 @@ func (s *session) open(ctx context.Context) (*ledger, *wire.Error) {
 	return l, nil
 }
 
-// start finds the worker's name.
-func (s *session) start(ctx context.Context) *wire.Error {
+func (s *session) findName(ctx context.Context) *wire.Error {
 	var caller struct {
 		Prefix string `json:"who_prefix"`
 	}
