@@ -24,7 +24,6 @@ from workflow_temporal import Temporal
 
 SYSTEMS: dict[str, Callable[[list[int]], System]] = {
     "jobboard": Jobboard,
-    "strict": lambda levels: Jobboard(levels, is_strict=True),
     "dbos": Dbos,
     "temporal": lambda _: Temporal(),
 }

@@ -19,9 +19,9 @@ WORKER = ["-m", "jobboard", "workflow_tasks"]
 class Jobboard(System):
     """`released`: the program of 0.3.0, to run that release's package with."""
 
-    def __init__(self, levels: Sequence[int], released: str | None = None, *, is_strict: bool = False) -> None:
-        self._released, self._is_strict = released, is_strict
-        self.title = "jobboard 0.3.0" if released else "jobboard, strict" if is_strict else "jobboard"
+    def __init__(self, levels: Sequence[int], released: str | None = None) -> None:
+        self._released = released
+        self.title = "jobboard 0.3.0" if released else "jobboard"
         self.listener = None if released else WORKER
         self.variants = [
             Variant(f"{self.title}, {level} threads", 1000 if released else 3000, [*WORKER, "--concurrency", str(level)])
@@ -33,8 +33,6 @@ class Jobboard(System):
         with servers.running("jobboard", self._released) as self.stage, jobboard.Client(board="default") as self._client:
             if self._released:
                 self.environment = os.environ | servers.package_of(RELEASE, self.stage.folder)
-            elif self._is_strict:
-                self.environment = os.environ | {"WORKFLOWS_STRICT": "1"}
             yield
 
     def start(self, workflow: str, count: int) -> list[str]:

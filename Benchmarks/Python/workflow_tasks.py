@@ -1,12 +1,11 @@
 """jobboard's workflows. The worker of 0.3.0 runs this file too."""
 
-import os
 from functools import partial
 
 import jobboard
 from workflow_steps import STEPS, work
 
-app = jobboard.App("default", strict=True) if os.environ.get("WORKFLOWS_STRICT") else jobboard.App("default")
+app = jobboard.App("default")
 
 
 @app.task(max_failures=1)

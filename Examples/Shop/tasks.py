@@ -8,7 +8,7 @@ import services
 from pydantic import BaseModel, Field
 
 # With convert=True, arguments and results are converted to and from JSON by their annotations.
-app = jobboard.App(strict=True, convert=True)
+app = jobboard.App(convert=True)
 APPROVAL_ABOVE = 50
 APPROVAL_DEADLINE = os.environ.get("APPROVAL_DEADLINE", "3d")
 

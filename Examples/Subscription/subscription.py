@@ -7,7 +7,7 @@ import jobboard
 from jobboard import Sleep, WaitFor
 from jobboard.errors import StepFailed
 
-app = jobboard.App(strict=True)
+app = jobboard.App()
 CHARGES = 3
 
 

@@ -47,16 +47,9 @@ def direct(job_board):
 
 @pytest.fixture
 def app(direct):
-    """Its failed jobs are retried at once."""
-    direct.configure(first_backoff=0)
-    return jobboard.App()
-
-
-@pytest.fixture
-def strict_app(direct):
     """Its failed steps and jobs are retried at once."""
     direct.configure(first_backoff=0)
-    return jobboard.App(strict=True)
+    return jobboard.App()
 
 
 class Project:

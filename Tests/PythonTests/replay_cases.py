@@ -10,14 +10,12 @@ from jobboard.models import Job
 
 FOLDER = Path(__file__).parents[1] / "Conformance/transcripts/replay"
 _EPOCH = datetime(2027, 1, 1, tzinfo=timezone.utc)
-_CLAIM = ("format", "has", "inbox", "strict", "unrecorded")
+_CLAIM = ("has", "inbox", "unrecorded")
 #: The tests of a library may go by its messages, which the library itself must not.
 _REASONS = {
     "is used twice": "used_twice",
-    "was recorded as": "changed",
     "couldn't store its result": "unstored",
     "is ambiguous": "ambiguous",
-    "format": "unsupported",
 }
 
 
@@ -39,7 +37,7 @@ def cases_in(paths):
 
 SHARED = cases_in(sorted(FOLDER.glob("*.txt")))
 DIFFERENCES = cases_in(FOLDER.glob("python/differences.txt"))
-OWN = cases_in([FOLDER / "python/own.txt", FOLDER / "python/strict.txt"])
+OWN = cases_in([FOLDER / "python/own.txt", FOLDER / "python/changed-code.txt"])
 
 
 def parsed(line):
@@ -88,18 +86,15 @@ def _step(number, name, kind, state, options):
 
 def claim(entries):
     lines = [parsed(line) for line, _ in entries]
-    is_format_5 = ("format", ["4"], {}) not in lines
     recorded = [(words, options) for verb, words, options in lines if verb == "has"]
     steps = [_step(number, *words, options) for number, (words, options) in enumerate(recorded, 1)]
     settled = [step for step in steps if "ended_on" in step and step["state"] != "withdrawn"]
     for order, step in enumerate(sorted(settled, key=lambda step: step["ended_on"]), 1):
         step["order"] = order
-    if not is_format_5:
-        steps = [step | {"order": None, "digest": None} for step in steps]
     signals = [{"name": words[0], "value": json.loads(options["value"])} for verb, words, options in lines if verb == "inbox"]
     fields = {"uuid": "1", "name": "flow", "board": "main", "fence": 1, "owner": "worker"}
-    version = 3
-    return Job.from_json(fields | {"steps": steps, "signals": signals, "steps_version": version})
+    strict = None if ("unrecorded", ["errors"], {}) in lines else "begun"
+    return Job.from_json(fields | {"steps": steps, "signals": signals, "strict": strict})
 
 
 def value_text(values):

@@ -1,4 +1,4 @@
-"""The tasks of workflow_soak.py, which the package of 0.3.0 runs too. They leave notes in the worker's folder.
+"""The tasks of workflow_soak.py, which the last release's package runs too. They leave notes in the worker's folder.
 
 Each call of a step's function makes a new token. A task returns what its steps gave it, so the result says which calls count.
 """
@@ -18,7 +18,6 @@ import jobboard
 Note = namedtuple("Note", "event worker key step value uuid fence time", defaults=[None] * 6)
 #: The variable with a worker's name, which starts with "old" or "new".
 WORKER = "SOAK_WORKER"
-IS_OLD = os.environ.get(WORKER, "").startswith("old")
 app = jobboard.App("flows")
 task = app.task(max_failures=1)
 
@@ -70,12 +69,10 @@ def wait(key, name, signal, timeout=None):
 
 @task
 def shared(key, sleeps):
-    """Old and new workers take turns on it. Once it has slept, an old one would repeat its steps."""
+    """Old and new workers take turns on it."""
     tokens = []
     for name in "abcde":
         if sleeps and name == "d":
-            if IS_OLD:
-                raise jobboard.Retry(0.05)
             jobboard.current().sleep("nap", 0.2)
         began = time.monotonic()
         tokens.append(step(key, name))
@@ -118,6 +115,7 @@ def undo(key):
     return [step(f"{key}/undo", "undo"), [each.value for each in trashed.steps if each.name == "charge"]]
 
 
+@app.task(max_failures=1, on_trash=undo)
 def doomed(key):
     step(key, "charge")
     try:
@@ -125,7 +123,3 @@ def doomed(key):
     except jobboard.errors.JobFailed as error:
         if f"as planned: {key}/part" in str(error):
             raise jobboard.Reject(f"as planned: {key}") from error
-
-
-if not IS_OLD:
-    app.task(max_failures=1, on_trash=undo)(doomed)

@@ -31,12 +31,12 @@ def delays(board, app, handle, count):
 
 @STYLES
 @pytest.mark.parametrize("backoff", [[HOUR, "5h", timedelta(hours=2)], lambda number, error: error.args[0][number - 1] * HOUR])
-def test_each_failure_of_a_task_has_its_own_delay(strict_app, job_board, style, backoff):
-    @task(strict_app, style, backoff=backoff)
+def test_each_failure_of_a_task_has_its_own_delay(app, job_board, style, backoff):
+    @task(app, style, backoff=backoff)
     async def fail(_):
         raise OSError([1, 5, 2, 2])
 
-    assert delays(job_board, strict_app, handle := fail.post(), 4) == [1, 5, 2, 2]
+    assert delays(job_board, app, handle := fail.post(), 4) == [1, 5, 2, 2]
     assert job_board.client.get(handle).max_failures == 20
 
 
@@ -44,7 +44,7 @@ def test_each_failure_of_a_task_has_its_own_delay(strict_app, job_board, style, 
 @pytest.mark.parametrize("backoff", [["1h", "5h"], lambda number, error: error.args[0][number - 1]])
 @pytest.mark.parametrize("where", ["step", "task"])
 def test_each_attempt_of_a_step_has_its_own_delay(timed_job_board, style, backoff, where):
-    app, starts = jobboard.App(strict=True), []
+    app, starts = jobboard.App(), []
 
     def fail():
         starts.append(timed_job_board.now())

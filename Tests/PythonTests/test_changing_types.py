@@ -82,7 +82,7 @@ def test_a_step_that_new_code_has_stored_waits_for_a_new_worker(job_board, direc
     direct.extend(claim := direct.claim(job), checkpoint={"$steps": {"pick": "b"}})
     direct.abandon(claim)
     job_board.run_until_idle(old)
-    assert (direct.get(job).state, direct.get(job).claims, direct.get(job).failures) == ("UNCLAIMED", 2, 0)
+    assert (direct.get(job).state, "'pick'" in direct.get(job).held.reason, direct.get(job).failures) == ("UNCLAIMED", True, 0)
     direct.change(job, not_before=datetime(2020, 1, 1, tzinfo=timezone.utc))
     job_board.run_until_idle(new)
     assert direct.get(job).result == "B"

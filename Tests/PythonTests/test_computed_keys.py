@@ -10,8 +10,8 @@ from workflow_support import warnings
 
 
 @pytest.fixture
-def reindex(strict_app):
-    @strict_app.task(key=lambda depth, user: user and f"{user}:{depth}", key_for="1h", on_conflict="same")
+def reindex(app):
+    @app.task(key=lambda depth, user: user and f"{user}:{depth}", key_for="1h", on_conflict="same")
     def reindex(user, depth=2):
         pass
 
@@ -38,28 +38,28 @@ def test_an_empty_key_is_none_and_the_posts_own_wins(reindex, direct):
     assert reindex.using(key=lambda user, **_: user).post("ada").job.key == "ada"
 
 
-def test_every_way_to_make_a_job_computes_it(reindex, strict_app, job_board, direct):
-    @strict_app.task
+def test_every_way_to_make_a_job_computes_it(reindex, app, job_board, direct):
+    @app.task
     def parent():
         run = jobboard.current()
         run.call("child", reindex.job("child"))
         run.post(reindex, "follow-up")
 
-    @strict_app.task(key=lambda user: f"undo:{user}")
+    @app.task(key=lambda user: f"undo:{user}")
     def undo(user):
         pass
 
-    @strict_app.task(on_trash=undo.using(key=None))
+    @app.task(on_trash=undo.using(key=None))
     def doomed(user):
         raise jobboard.Reject("no")
 
-    @strict_app.task(key=lambda user: f"nightly:{user}")
+    @app.task(key=lambda user: f"nightly:{user}")
     def nightly(user):
         pass
 
     keys = []
 
-    @strict_app.middleware
+    @app.middleware
     def note(run):
         keys.append(run.job.key)
         yield
@@ -68,7 +68,7 @@ def test_every_way_to_make_a_job_computes_it(reindex, strict_app, job_board, dir
     doomed.post("ada")
     direct.post_many([reindex.job("many")])
     nightly.schedule(cron="@yearly").set("bob")
-    job_board.run_schedule(strict_app, "nightly")
+    job_board.run_schedule(app, "nightly")
     assert set(keys) == {None, "child:2", "follow-up:2", "many:2", "nightly:bob"}
 
 

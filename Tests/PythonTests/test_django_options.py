@@ -19,7 +19,7 @@ SETTINGS = """
     }
 """
 IMPORTS = """
-import asyncio, contextlib, dataclasses, datetime, decimal, functools, logging, math, os, threading
+import asyncio, contextlib, dataclasses, datetime, decimal, functools, io, logging, math, os, threading
 import django, jobboard, pytest
 django.setup()
 from asgiref.sync import sync_to_async
@@ -135,7 +135,7 @@ def test_options_of_jobs_and_commits(check):
 
         job = send.client.get(run(send.enqueue(True)).id)
         follow_up = send.client.get(job.follow_ups[0])
-        assert (follow_up.state, follow_up.tags, follow_up.max_run, job.max_run) == ("COMPLETE", ("x",), 78, 78)
+        assert (follow_up.state, follow_up.tags, follow_up.max_run, job.max_run) == ("COMPLETE", ("x",), None, None)
 
         def scheduled(name):
             return add.get_result(board.run_schedule(default_task_backend.app, name).uuid)

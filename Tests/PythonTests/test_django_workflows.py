@@ -60,9 +60,82 @@ def test_a_task_races_continues_and_outlives_its_default_limit(check):
         @task(backoff=0)
         def flaky():
             for number in range(21):
-                jobboard.current().step(f"step {number}", lambda: 1 / (jobboard.current().job.failures > number))
+                jobboard.current().step(f"step {number}", int)
+                1 / (jobboard.current().job.failures > number)
 
         counted, survived = run(counting.using(priority=-10).enqueue(3), flaky.enqueue())
         assert (outcome(counted), counted.return_value, counted.task.priority) == (("SUCCESSFUL", 1, []), 6, -10)
         assert [each.status for each in finished if each.id in (counted.id, survived.id)] == ["SUCCESSFUL"] * 2
+    """)
+
+
+def test_a_caught_error_leads_every_run_the_same_way(check):
+    check("""
+        effects = []
+
+        def fail_once(name):
+            effects.append(name)
+            if effects.count(name) == 1:
+                raise ConnectionError
+
+        @tasks.task
+        def pay():
+            flow = jobboard.current()
+            try:
+                flow.step("card", lambda: fail_once("card"))
+            except jobboard.errors.StepFailed:
+                flow.step("invoice", lambda: effects.append("invoice"))
+            flow.sleep("resume", 0)
+
+        @tasks.task
+        def order():
+            flow = jobboard.current()
+            try:
+                flow.step("ship", lambda: fail_once("ship"))
+            except jobboard.errors.StepFailed:
+                flow.step("refund", lambda: effects.append("refund"))
+                flow.sleep("resume", 0)
+                raise
+
+        assert outcome(run(pay.enqueue())) == ("SUCCESSFUL", 1, [])
+        assert outcome(run(order.enqueue())) == ("FAILED", 1, [jobboard.errors.StepFailed])
+        assert effects == ["card", "invoice", "ship", "refund"]
+    """)
+
+
+def test_plain_tasks_and_receivers_enqueue_freely_but_a_workflow_needs_a_step(check):
+    check("""
+        board.client.configure(first_backoff="1h", longest_backoff="1h")
+        mails = []
+
+        @tasks.task
+        def mail(text):
+            mails.append(text)
+
+        @tasks.task
+        def order(*actions):
+            for action in actions:
+                if action == "step":
+                    jobboard.current().step("mail", lambda: mail.enqueue("in a step").id)
+                else:
+                    mail.enqueue(action)
+
+        def notify(signal, task_result, **_):
+            if task_result.args == ["step"]:
+                mail.enqueue("started" if signal is signals.task_started else "finished")
+
+        signals.task_started.connect(notify), signals.task_finished.connect(notify)
+        for actions in ["plain"], ["step"]:
+            assert outcome(run(order.enqueue(*actions))) == ("SUCCESSFUL", 1, [])
+        assert sorted(mails) == ["finished", "in a step", "plain", "started"]
+        early, late = run(order.enqueue("early", "step"), order.enqueue("step", "late"))
+        assert outcome(early) == ("FAILED", 1, [jobboard.errors.InvalidArgument])
+        assert (late.status, late.errors, "late" in mails) == ("READY", [], False)
+        assert late.id not in [each.id for each in finished]
+
+        from django.core.management import call_command
+        out, count = io.StringIO(), len(mails)
+        with contextlib.redirect_stdout(out), pytest.raises(SystemExit, match="1"):
+            call_command("jobboard_worker", "--check")
+        assert out.getvalue().startswith(late.id) and "a post outside a step" in out.getvalue() and len(mails) == count
     """)

@@ -170,7 +170,7 @@ def test_schedules_end_with_their_test(jobboard_node):
 def test_follow_ups_over_a_quota_are_offered_again_without_repeating_the_work(app, job_board, direct):
     runs = []
 
-    @app.task(timeout=100)
+    @app.task(max_run=120)
     def child(number):
         return [number, jobboard.current().job.max_run]
 

@@ -47,61 +47,36 @@ def hung():
 
 FORMS = {
     "around astep": lambda run, work: work.give_up(run.astep("hung", lambda: asyncio.to_thread(work))),
-    "inside astep": lambda run, work: run.astep("hung", lambda: work.give_up(asyncio.to_thread(work))),
     "around step": lambda run, work: work.give_up(asyncio.to_thread(run.step, "hung", work)),
 }
 
 
-@pytest.mark.parametrize("then", ["fails", "waits"])
 @pytest.mark.parametrize("form", FORMS)
-def test_a_step_that_the_task_has_given_up_does_not_keep_its_job(app, direct, hung, caplog, form, then):
+def test_a_step_that_the_task_has_given_up_does_not_keep_its_job_from_waiting(app, direct, hung, caplog, form):
     @app.task
     async def impatient():
         if not hung.started.is_set():
             run = current()
-            with suppress(asyncio.TimeoutError if then == "waits" else ()):
+            with suppress(asyncio.TimeoutError):
                 await FORMS[form](run, hung)
             await run.await_for("go")
 
     with working(app):
         handle = impatient.post()
-        if then == "waits":
-            wait_for(lambda: direct.get(handle).suspended)
-            handle.signal("go")
+        wait_for(lambda: direct.get(handle).suspended)
+        handle.signal("go")
         handle.result(TIMEOUT)
         hung.may_end.set()
     assert caplog.text.count("has given up the step 'hung'") == 1
 
 
-def test_a_step_whose_future_has_timed_out_does_not_keep_its_job(app, hung, caplog):
-    @app.task
-    def impatient():
-        if not hung.started.is_set():
-            future = ThreadPoolExecutor(1).submit(current().step, "hung", hung)
-            hung.started.wait(TIMEOUT)
-            future.result(0.001)
-
-    with working(app):
-        impatient.post().result(TIMEOUT)
-    assert caplog.text.count("has given up the step 'hung'") == 1
-
-
-@pytest.mark.parametrize("cause", ["a future beside another step", "a socket in a thread"])
-def test_other_timeouts_give_up_no_thread(app, hung, caplog, cause):
-    def time_out():
-        raise TimeoutError
-
+def test_a_failed_run_waits_for_the_thread_of_a_step_whose_future_has_timed_out(app, hung, caplog):
     @app.task
     def both():
         if (run := current()).job.failures:
             return hung.may_end.is_set()
-        (pool := ThreadPoolExecutor(2)).submit(run.step, "slow", hung)
+        future = ThreadPoolExecutor(1).submit(run.step, "slow", hung)
         hung.started.wait(TIMEOUT)
-        if "socket" in cause:
-            pool.submit(time_out).result()
-        (other := Work()).may_end = hung.may_end
-        future = pool.submit(run.step, "other", other)
-        other.started.wait(TIMEOUT)
         future.result(0.001)
 
     with working(app):
@@ -112,7 +87,7 @@ def test_other_timeouts_give_up_no_thread(app, hung, caplog, cause):
 
 
 @pytest.mark.parametrize("other", ["astep", "step", "in a TaskGroup"])
-def test_other_open_steps_are_still_awaited_and_named(app, direct, hung, caplog, other):
+def test_a_failed_run_s_open_steps_are_awaited_and_named(app, caplog, other):
     if other == "in a TaskGroup" and sys.version_info < (3, 11):
         pytest.skip("TaskGroup needs Python 3.11")
     slow, looks = Work(), []
@@ -134,7 +109,7 @@ def test_other_open_steps_are_still_awaited_and_named(app, direct, hung, caplog,
                 # As from a socket.
                 raise TimeoutError
         await slow.start(step)
-        await FORMS["around astep"](run, hung)
+        raise TimeoutError
 
     with working(app):
         handle = both.post()
@@ -143,5 +118,4 @@ def test_other_open_steps_are_still_awaited_and_named(app, direct, hung, caplog,
         finally:
             slow.may_end.set()
         assert handle.result(TIMEOUT)
-        hung.may_end.set()
     assert "stays claimed for its open steps: 'slow'" in caplog.text and "given up the step 'slow'" not in caplog.text

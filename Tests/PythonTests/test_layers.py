@@ -9,7 +9,7 @@ import jobboard
 import pytest
 
 #: The folders from the lowest up, as in ARCHITECTURE.md. A module belongs to the layer of its folder.
-FOLDERS = ["values", "_guesses", "_core", "_replay", "_http", "_tasks", "_workflows", "_worker", "frameworks"]
+FOLDERS = ["values", "_core", "_replay", "_http", "_tasks", "_workflows", "_worker", "frameworks"]
 #: The modules that lie outside their layer's folder.
 ELSEWHERE = {
     "values": "errors models _model _board_models _core.values _core.durations",

@@ -1,4 +1,4 @@
-"""How long a job waits for other code if its details or steps don't fit."""
+"""How long a job waits for other code if its details don't fit."""
 
 import asyncio
 
@@ -64,24 +64,16 @@ def test_the_count_is_hidden_from_the_task(job_board, direct, checkpoint):
     assert handle.result(0) == [checkpoint] * 2
 
 
-def test_a_step_that_does_not_fit_keeps_what_its_run_has_saved_and_a_save_drops_the_count(job_board, direct):
-    def app(returns):
-        def work():
-            if current().checkpoint is None:
-                current().save_checkpoint("begun")
-            current().step("pick", pytest.fail, returns=returns)
-            current().save_checkpoint("picked")
-            raise jobboard.Retry(3600)
+def test_a_save_drops_the_count(job_board, direct):
+    def take(value: str):
+        current().save_checkpoint("taken")
+        raise jobboard.Retry(3600)
 
-        return jobboard.App().task(work).app
-
-    job = direct.post("work")
-    poll(direct, job, 5, {"$steps": {"pick": "b"}})
-    assert states(job_board, app(int), job, 2) == ["UNCLAIMED"] * 2
-    envelope = {"$steps": {"pick": "b"}, "$checkpoint": "begun"}
-    assert direct.get(job).checkpoint == envelope | {"$misfit": {"count": 2, "claims": 7}}
-    states(job_board, app(str), job, 1)
-    assert direct.get(job).checkpoint == envelope | {"$checkpoint": "picked"}
+    job = (new := jobboard.App(convert=True).task(take)).post("a").job
+    states(job_board, version(int).app, job, 1)
+    assert direct.get(job).checkpoint == {"$steps": {}, "$misfit": {"count": 1, "claims": 1}}
+    states(job_board, new.app, job, 1)
+    assert direct.get(job).checkpoint == "taken"
 
 
 def test_without_room_for_the_count_all_claims_count(job_board, direct):

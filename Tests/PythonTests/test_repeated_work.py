@@ -14,13 +14,6 @@ import pytest
 from jobboard import current, errors
 from jobboard._nodes import TIMEOUT, wait_for
 from jobboard._workflows import open_steps
-from jobboard._workflows.journal import Journal
-
-
-@pytest.fixture
-def app(direct):
-    direct.configure(first_backoff=0)
-    return jobboard.App()
 
 
 class Slow:
@@ -59,7 +52,7 @@ def test_a_failed_run_waits_for_its_open_steps_and_starts_no_others(app, job_boa
         await run.astep("later", lambda: later.append(run.job.failures))
 
     async def gather():
-        await asyncio.gather(abranch(run := current()), run.astep("fail", lambda: asyncio.to_thread(slow.fail, run)))
+        await asyncio.gather(abranch(run := current()), asyncio.to_thread(slow.fail, run))
 
     def threads():
         other = pool.submit(branch, run := current())
@@ -161,7 +154,7 @@ def test_a_step_that_keeps_its_error_sends_each_run_the_same_way(app, job_board,
     handle = pay.post(True)
     job_board.run_until_idle(app)
     details = {"type": "KeyError", "message": "'declined'"}
-    assert (handle.result(0), handle.job.failures, ways) == (None, 2, [(details, KeyError)] * 2)
+    assert (handle.result(0), handle.job.failures, ways) == (None, 1, [(details, type(None))] * 2)
     assert "would have trashed it" not in caplog.text
     raised.append(KeyError("again"))
     handle = pay.post(False)
@@ -214,23 +207,15 @@ def test_a_final_error_is_logged_once_whether_it_is_swallowed_or_not(app, job_bo
 @pytest.mark.parametrize(
     ("place", "room", "result"),
     [
-        pytest.param("checkpoint", 1000, "x" * 2000, id="large"),
-        pytest.param("checkpoint", 0, 1, id="full"),
-        pytest.param("checkpoint", 1000, {1}, id="not JSON"),
-        pytest.param("few steps", 1000, {1}, id="not JSON, format 4"),
-        pytest.param("steps", 0, 1, id="full, format 4", marks=pytest.mark.long),
+        pytest.param("few steps", 1000, {1}, id="not JSON"),
+        pytest.param("steps", 0, 1, id="full", marks=pytest.mark.long),
     ],
 )
-def test_a_restore_does_not_repeat_a_step_whose_result_could_not_be_stored(
-    app, job_board, direct, monkeypatch, room, result, place
-):
+def test_a_restore_does_not_repeat_a_step_whose_result_could_not_be_stored(app, job_board, direct, room, result, place):
     calls, names = [], ["last"]
     # They leave only `room` for the last step's result.
     rest = (3 << 20) - 3_000_000 - 4 * (96 + len('0""')) - 96 - len("last") - room
     sizes = [1_000_000] * 3 + [rest] if place == "steps" else []
-    if place == "checkpoint":
-        monkeypatch.setattr(Journal, "can_record", lambda _: False)
-        sizes = [65536 - len('{"$steps":{"0":""}}') - room]
 
     @app.task
     def fill():

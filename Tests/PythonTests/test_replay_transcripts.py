@@ -19,15 +19,11 @@ class Player:
     """Stands in for the handler's threads and for the cluster. Each event is a method that yields the core's answers."""
 
     def __init__(self, job):
-        self.is_strict = job.steps_version == 3
-        self.replay = Replay(job, {STEPS: {}}, is_strict=self.is_strict)
+        self.replay = Replay(job, {STEPS: {}})
         self.history = self.replay.history
         self.current = Branch(is_coroutine=False, is_handler=True, is_one_branch=True)
         self.branches = {}
-        #: For each step whose function runs: its branch, and whether it keeps errors.
-        self.running = {}
-        #: The names that digests stand for, once the case has asked to see them.
-        self.digest_names = None
+        self.shows_digests = False
 
     def play(self, line):
         verb, words, options = parsed(line)
@@ -35,34 +31,39 @@ class Player:
         try:
             answers += getattr(self, f"on_{verb}")(*words, **options) or ()
         except errors.JobboardError as error:
-            answers.append("hold" if self.is_strict and reason_of(error) else refusal(error))
+            answers.append("hold" if reason_of(error) else refusal(error))
         answers += [f"warn {notice.subject}" for notice in self.replay.notices]
         self.replay.notices.clear()
         return sorted(answers)
 
     def on_digests(self):
-        self.digest_names = ["$thread", "$renamed"]
+        self.shows_digests = True
 
     def on_branch(self, name, kind="call"):
         new = Branch(is_coroutine=kind == "coroutine", is_handler=False, is_one_branch=kind != "thread")
         self.current = self.branches.setdefault(name, new)
 
-    def on_step(self, name, keep=None):
-        self.running[name] = self.current, bool(keep) or self.is_strict
-        step = self.replay.step(name, *self.running[name], False)
-        if step is None and (pause := self.replay.attempts.pending(name)):
-            self.end_step(name)
-            yield f"wait {pause}"
-        elif step is None:
-            self.replay.versions.warn_of_older_code()
-            self.replay.admit_result(name, self.history.has_own_place(name), False)
-            yield f"run {name}"
-        else:
-            self.end_step(name)
-            yield f"replay {name}" + (" error=kept" if step.state == "failed" else value_text([step.value]))
+    def note_place(self):
+        if self.replay.later is not None and not self.branches:
+            self.replay.later.note_alone()
 
-    def end_step(self, name):
-        self.replay.end_step(name, *self.running.pop(name), False)
+    def on_step(self, name):
+        step = self.replay.step(name, self.current, False)
+        self.note_place()
+        if step is not None:
+            self.replay.end_step(name)
+            yield f"replay {name}" + (" error=kept" if step.state == "failed" else value_text([step.value]))
+        elif (gate := self.replay.gate(name)) is not None:
+            self.replay.end_step(name)
+            self.replay.block(gate)
+            yield f"wait {name}"
+        elif pause := self.replay.attempts.pending(name):
+            self.replay.end_step(name)
+            yield f"wait {pause}"
+        else:
+            self.replay.versions.warn_of_older_code()
+            self.replay.admit_result(name)
+            yield f"run {name}"
 
     def record(self, name, value):
         self.history.note_result(NewStep(name, value), "done")
@@ -70,24 +71,23 @@ class Player:
 
     def on_returned(self, name, value):
         yield self.record(name, json.loads(value))
-        self.end_step(name)
+        self.replay.end_step(name)
 
     def on_raised(self, name):
-        if self.running[name][1]:
-            self.history.note_result(NewStep.error(name, "Declined", "no"), "failed")
-            yield f"record {name} error"
-        self.end_step(name)
+        self.history.note_result(NewStep.error(name, "Declined", "no"), "failed")
+        yield f"record {name} error"
+        self.replay.end_step(name)
 
     def on_failed(self, name):
         attempts = self.replay.attempts
         attempts.note(name, new := attempts.new(name))
         yield f"record {new.name} attempt count={attempts.count(name)}"
-        self.end_step(name)
+        self.replay.end_step(name)
 
     def on_version(self, name):
         versions = self.replay.versions
         if versions.find(step := versions.ask(name)) is None:
-            self.replay.admit_result(step, True, False)
+            self.replay.admit_result(step)
             yield self.record(step, not versions.has_passed(self.current))
         yield f"replay {step}{value_text([versions.find(step)])}"
 
@@ -111,6 +111,7 @@ class Player:
         if (wait := request(Asking(self.current, has_company, may_defer=True), *arguments)) is None:
             yield "defer"
             wait = request(Asking(self.current, has_company, may_defer=False), *arguments)
+        self.note_place()
         if wait.new:
             self.replay.versions.warn_of_older_code()
             if self.replay.admit(wait):
@@ -131,7 +132,7 @@ class Player:
 
     def records(self, new):
         for each in new:
-            names = [*self.digest_names, *self.replay.asked] if self.digest_names else []
+            names = self.replay.asked if self.shows_digests else []
             after = [f"after={name}" for name in names if digest_after(name) == each.digest]
             yield " ".join(["record", each.name, each.kind, *after])
 
@@ -142,7 +143,11 @@ class Player:
             self.history.note_waits(new, is_race=wait.kind == "race")
 
     def on_busy(self):
-        return self.send(self.replay.start_early())
+        for gate in [wait for wait in self.replay.blocking if wait.kind == "gate" and not wait.pending]:
+            self.replay.unblock(gate)
+            self.current = self.replay.asked[gate.names[0]]
+            yield from self.on_step(gate.names[0])
+        yield from self.send(self.replay.start_early())
 
     def on_settled(self, name, state, value="null"):
         old = self.history.steps[name]

@@ -92,7 +92,7 @@ def cases(client):
         return round((claimed.lease_until - claimed.last_modified).total_seconds())
 
     uuid, book = str(uuid4()), jobboard.Book(str(uuid4()), "b")
-    limited = has(max_failures=3, max_lost_claims=4, max_run=120)
+    limited = has(max_failures=3, max_lost_claims=4, max_run=None)
     first = client.post("first", group="parts", key="taken", delay=HOUR)
     return [
         # A schedule ignores these, with a warning.
@@ -169,7 +169,10 @@ def test_mistakes_with_options_are_reported(direct, caplog):
     assert "lease has no effect on Python workers" in caplog.text
     here.using(uuid=uuid4(), traceparent=TRACE).schedule(cron=RARELY).set()
     assert "uuid has no effect on a schedule" in caplog.text and "traceparent has no effect" in caplog.text
-    assert app.task(name="endless", timeout=1e12)(lambda: None).post().job.max_run
+    for give in jobboard.App, app.task:
+        give(strict=True)
+        with pytest.raises(errors.InvalidArgument, match="can't be false"):
+            give(strict=False)
     app.on_post(lambda post: setattr(post, "board", "other"))
     with pytest.raises(errors.InvalidArgument, match="not its name or board"):
         here.post()
@@ -185,12 +188,9 @@ def test_nothing_replaces_another_thing_silently(job_board, caplog):
 
         return send
 
-    sender("mail"), (mail := sender("mail"))
-    assert not caplog.records
-    sender("sms")
-    assert "has made two tasks named 'send'" in caplog.text
-    with pytest.raises(errors.InvalidArgument, match="set name= on each"):
-        mail.using(delay=1).post("a")
+    sender("mail")
+    with pytest.raises(errors.InvalidArgument, match="has made two tasks named 'send'; set name= on each"):
+        sender("sms")
     mail, sms = sender("mail", name="mail"), sender("sms", name="sms")
     handles = [mail.post("a"), sms.post("a")]
     job_board.run_until_idle(app)

@@ -9,7 +9,6 @@ import jobboard
 import pytest
 from jobboard import Retry, Sleep
 from jobboard._nodes import TIMEOUT, wait_for
-from jobboard._worker import once
 from jobboard.errors import InvalidArgument, JobFailed, StepFailed
 from support import HOUR, operations, working
 from workflow_support import STYLES, task
@@ -21,7 +20,7 @@ MARK = b'"at_most_once":true'
 def proxied(proxy, direct, monkeypatch):
     """An app whose requests go through the proxy."""
     monkeypatch.setattr(jobboard.App, "_redirect", None)
-    return jobboard.App(urls=proxy.url, strict=True, timeout=0.5)
+    return jobboard.App(urls=proxy.url, timeout=0.5)
 
 
 def trashed(client, handle):
@@ -31,11 +30,10 @@ def trashed(client, handle):
 
 
 @STYLES
-@pytest.mark.parametrize("strict", [False, True])
-def test_whatever_would_be_retried_is_trashed_and_a_restore_runs_it_again(app, job_board, direct, caplog, style, strict):
+def test_whatever_would_be_retried_is_trashed_and_a_restore_runs_it_again(app, job_board, direct, caplog, style):
     errors, starts = {"OSError: down": OSError("down"), "has raised Retry": Retry(0), "Retry": Retry(0, failure=True)}, []
 
-    @task(app, style, at_most_once=True, strict=strict)
+    @task(app, style, at_most_once=True)
     async def pay(_, reason):
         starts.append(reason)
         if starts.count(reason) == 1:
@@ -109,24 +107,21 @@ def test_a_task_waits_for_the_answer_and_lost_answers_cost_nothing(proxied, prox
     assert starts == [False]
 
 
-@pytest.mark.parametrize(("status", "code"), [(400, "invalid_argument"), (501, "unsupported")])
-def test_an_older_cluster_gets_its_jobs_back_unstarted(proxied, proxy, direct, caplog, status, code):
-    error = {"code": code, "message": "no", "key": "at_most_once", "outcome": "not_applied"}
-    proxy.refuses = lambda body: (status, json.dumps({"error": error}).encode()) if MARK in body else None
-    once._log_older_cluster.cache_clear()
+def test_a_job_whose_mark_is_refused_goes_back_unstarted(proxied, proxy, direct, caplog):
+    error = {"code": "unsupported", "message": "no", "outcome": "not_applied"}
+    proxy.refuses = lambda body: (501, json.dumps({"error": error}).encode()) if MARK in body else None
     starts = []
     pay = proxied.task(name="pay", at_most_once=True)(lambda: starts.append(1))
     handles = [pay.post(), pay.post()]
     jobboard.Worker(proxied, concurrency=1, until_idle=0).run()
     for job in map(direct.get, handles):
         assert (job.state, job.failures, starts) == ("UNCLAIMED", 0, []) and job.not_before > job.last_modified
-    [logged] = [each.getMessage() for each in caplog.records if each.levelname == "ERROR"]
-    assert "at_most_once needs format 6" in logged
+    assert caplog.text.count("was not started, since the cluster refused at_most_once: no") == 2
 
 
 @STYLES
-def test_what_would_start_it_again_is_an_error(strict_app, job_board, direct, style):
-    child = strict_app.task(name="child")(lambda: None)
+def test_what_would_start_it_again_is_an_error(app, job_board, direct, style):
+    child = app.task(name="child")(lambda: None)
     mistakes = [
         lambda calls: calls.sleep("nap", 0),
         lambda calls: calls.wait_for("approval"),
@@ -137,62 +132,62 @@ def test_what_would_start_it_again_is_an_error(strict_app, job_board, direct, st
         lambda calls: calls.step("pay", int, backoff=1),
     ]
 
-    @task(strict_app, style, at_most_once=True)
+    @task(app, style, at_most_once=True)
     async def pay(calls, row):
         await mistakes[row](calls)
 
     handles = [pay.post(row=row) for row in range(len(mistakes))]
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     for handle in handles:
         assert "InvalidArgument: " in (failure := trashed(direct, handle)) and "with at_most_once" in failure
     for options in {"backoff": 0}, {"backoff": [1]}, {"retry_on": OSError}:
         with pytest.raises(InvalidArgument, match="at_most_once"):
-            strict_app.task(at_most_once=True, **options)
+            app.task(at_most_once=True, **options)
 
 
 @STYLES
 @pytest.mark.parametrize("error", [OSError("down"), Retry(0)])
-def test_a_step_gets_one_attempt(strict_app, job_board, style, error):
+def test_a_step_gets_one_attempt(app, job_board, style, error):
     attempts = []
 
     def fail():
         attempts.append(1)
         raise error
 
-    @task(strict_app, style, at_most_once=True)
+    @task(app, style, at_most_once=True)
     async def pay(calls):
         with contextlib.suppress(StepFailed):
             await calls.step("card", fail)
         return await calls.step("invoice", lambda: "sent")
 
     handle = pay.post()
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     assert (handle.result(0), attempts) == ("sent", [1])
 
 
-def test_code_that_does_not_fit_its_steps_trashes_the_job(strict_app, job_board, direct):
-    @strict_app.task(at_most_once=True, convert=True)
+def test_code_that_does_not_fit_its_steps_trashes_the_job(app, job_board, direct):
+    @app.task(at_most_once=True, convert=True)
     def pay() -> None:
         jobboard.current().step("card", lambda: "text", returns=kind)
         raise OSError
 
     kind, handle = str, pay.post()
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     direct.restore(handle)
     kind = int
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     assert "card" in (failure := trashed(direct, handle)) and "outcome unknown" not in failure
 
 
-def test_a_workflow_calls_it_as_a_child(strict_app, job_board):
+def test_a_workflow_calls_it_as_a_child(app, job_board):
     starts = []
 
-    @strict_app.task(at_most_once=True)
+    @app.task(at_most_once=True)
     def pay():
         starts.append(1)
         raise OSError
 
-    @strict_app.task
+    @app.task
     def order():
         with contextlib.suppress(JobFailed):
             jobboard.current().call("pay", pay.job())
@@ -200,15 +195,15 @@ def test_a_workflow_calls_it_as_a_child(strict_app, job_board):
         return "asked a human"
 
     handle = order.post()
-    job_board.run_until_idle(strict_app, skip_sleeps=True)
+    job_board.run_until_idle(app, skip_sleeps=True)
     assert (handle.result(0), starts) == ("asked a human", [1])
 
 
 @pytest.mark.parametrize(("stops", "size"), [(False, 1), (True, 1), (True, 100_000)])
-def test_an_outcome_that_is_refused_for_now_is_not_lost(strict_app, job_board, direct, caplog, stops, size):
-    starts, receipt = [], strict_app.task(name="receipt", group="full")(lambda: None)
+def test_an_outcome_that_is_refused_for_now_is_not_lost(app, job_board, direct, caplog, stops, size):
+    starts, receipt = [], app.task(name="receipt", group="full")(lambda: None)
 
-    @strict_app.task(at_most_once=True, max_failures=1)
+    @app.task(at_most_once=True, max_failures=1)
     def pay():
         starts.append(1)
         jobboard.current().post(receipt)
@@ -216,7 +211,7 @@ def test_an_outcome_that_is_refused_for_now_is_not_lost(strict_app, job_board, d
 
     direct.set_group("full", max_jobs=1)
     blocker, handle = receipt.using(delay=HOUR).post(), pay.post()
-    with working(strict_app):
+    with working(app):
         wait_for(lambda: "refused the outcome" in caplog.text, "the refusal")
         if not stops:
             blocker.cancel()
@@ -225,7 +220,7 @@ def test_an_outcome_that_is_refused_for_now_is_not_lost(strict_app, job_board, d
         assert trashed(direct, handle).startswith("the task has run")
         blocker.cancel()
         direct.restore(handle)
-        job_board.run_until_idle(strict_app)
+        job_board.run_until_idle(app)
     assert (handle.result(0), starts) == ("x" * size, [1])
 
 
@@ -236,13 +231,13 @@ def test_a_result_that_a_proxy_refuses_is_no_unknown_outcome(proxied, proxy, dir
         assert trashed(direct, handle).startswith("the task has run")
 
 
-def test_the_check_of_a_deployment_replays_it_without_a_claim(strict_app, job_board, direct):
-    @strict_app.task(at_most_once=True)
+def test_the_check_of_a_deployment_replays_it_without_a_claim(app, job_board, direct):
+    @app.task(at_most_once=True)
     def pay():
         replays.append(jobboard.current().step("card", lambda: 1))
         raise OSError
 
     replays, handle = [], pay.post()
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     direct.restore(handle)
-    assert (jobboard.Worker(strict_app).check(), replays) == ([], [1, 1])
+    assert (jobboard.Worker(app).check(), replays) == ([], [1, 1])

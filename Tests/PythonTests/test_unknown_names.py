@@ -40,7 +40,7 @@ def test_an_unknown_job_does_not_use_up_a_process():
 
 def test_refused_names_do_not_end_a_worker_that_runs_until_it_is_idle():
     core = after_unknown(until_idle=0)
-    assert kinds(core.claim_failed(errors.Unsupported("format 4"), True, 1)) == ["claim"] and not core.names.in_claim
+    assert kinds(core.claim_failed(errors.InvalidArgument("names"), True, 1)) == ["claim"] and not core.names.in_claim
 
 
 def service(name):
@@ -82,9 +82,8 @@ def test_a_worker_with_a_board_to_itself_sends_no_names(direct, proxy, through_p
 
 
 @pytest.mark.parametrize("has_exchanges", [True, False])
-@pytest.mark.parametrize(("status", "code"), [(400, "invalid_argument"), (501, "unsupported")])
-def test_a_node_that_refuses_names_costs_no_outcome(direct, proxy, through_proxy, status, code, has_exchanges):
-    refusal = json.dumps({"error": {"code": code, "message": "names", "outcome": "not_applied"}}).encode()
+def test_a_node_that_refuses_names_costs_no_outcome(direct, proxy, through_proxy, has_exchanges):
+    refusal = json.dumps({"error": {"code": "invalid_argument", "message": "names", "outcome": "not_applied"}}).encode()
     if not has_exchanges:
         proxy.lack_exchanges()
     earlier, last = proxy.answers, threading.local()
@@ -94,7 +93,7 @@ def test_a_node_that_refuses_names_costs_no_outcome(direct, proxy, through_proxy
             last.body = request[3]
 
     proxy.requests = Requests()
-    proxy.answers = lambda *request: earlier(*request) or ((status, refusal) if b'"names"' in last.body else None)
+    proxy.answers = lambda *request: earlier(*request) or ((400, refusal) if b'"names"' in last.body else None)
     other, *own = direct.post_many([jobboard.NewJob(name) for name in ("bill", *["mail"] * 20)])
     with working(service("mail")):
         assert {(job.result, job.claims) for job in (direct.wait(each, TIMEOUT) for each in own)} == {("mail", 1)}

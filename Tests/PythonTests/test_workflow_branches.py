@@ -153,7 +153,7 @@ def test_a_background_task_does_not_keep_the_job_from_being_suspended(app, job_b
 def test_a_failure_beside_a_wait_is_a_failure(app, job_board, join):
     @app.task(max_failures=2)
     async def failing():
-        await join(current().await_for("go"), current().astep("bad", lambda: 1 / 0))
+        await join(current().await_for("go"), asyncio.to_thread(lambda: 1 / 0))
 
     handle = failing.post()
     job_board.run_until_idle(app)

@@ -1,13 +1,14 @@
 """`first`, `continue_with` and `version`."""
 
 import asyncio
+import contextvars
 import dataclasses
 
 import jobboard
 import pytest
 from jobboard import Call, NewJob, Sleep, WaitFor, current
 from jobboard._nodes import TIMEOUT, wait_for
-from support import HOUR, operations, working
+from support import HOUR, working
 from workflow_support import STYLES, states, task, warnings
 
 
@@ -118,7 +119,7 @@ def test_continuing_gives_back_the_signal_of_a_wait_that_was_left_and_lets_open_
         left, step = asyncio.create_task(run.await_for("note")), asyncio.create_task(run.astep("open", work))
         await asyncio.to_thread(wait_for, lambda: "note" in states(direct, run.job))
         left.cancel()
-        direct.signal(run.job, "note", "kept")
+        contextvars.Context().run(direct.signal, run.job, "note", "kept")
         assert not step.done()
         run.continue_with(True)
 
@@ -142,7 +143,7 @@ def test_a_signal_that_a_left_wait_takes_at_the_last_moment_is_noticed(app, job_
         left = asyncio.create_task(current().await_for("late"))
         await current().astep("step", lambda: asyncio.to_thread(wait_for, lambda: len(states(direct, current().job))))
         left.cancel()
-        direct.signal(current().job, "late")
+        contextvars.Context().run(direct.signal, current().job, "late")
 
     hasty.post()
     job_board.run_until_idle(app)
@@ -156,8 +157,6 @@ def test_a_mistake_with_first_or_continue_with_trashes_the_job_at_once(app, job_
         "first takes 1 to 1000 waits": lambda run: run.first("a"),
         "first takes waits such as": lambda run: run.first("a", own.job()),
         "must be on one board": lambda run: run.first("a", Call(own.job()), Call(other.job())),
-        "as a sleep, but is now a race": lambda run: run.first("a", Sleep(0)) if run.job.steps else run.sleep("a", 0),
-        "has won its race, but is now": lambda run: run.first("a", WaitFor("b") if run.job.steps else Sleep(0)),
         "can't continue inside the step 'a'": lambda run: run.step("a", lambda: run.continue_with("")),
         "would drop the follow-ups": lambda run: [run.post(own), run.continue_with("")],
         "unexpected keyword argument 'txet'": lambda run: run.continue_with(txet=""),
@@ -172,32 +171,12 @@ def test_a_mistake_with_first_or_continue_with_trashes_the_job_at_once(app, job_
         assert handle.job.claims == 1
 
 
-def test_before_format_5_first_and_continue_with_say_so_and_nothing_new_is_sent(app, proxy, direct):
-    child = app.task(name="child")(lambda: 1)
-
-    @app.task
-    def older():
-        for call in lambda: current().first("a", Call(child.job())), current().continue_with:
-            with pytest.raises(jobboard.errors.Unsupported, match=r"needs format 5: upgrade all nodes"):
-                call()
-        return current().version("v"), current().call("child", child.job())
-
-    # Without the header, a job lacks `steps_version` as it does before format 5. A false version keeps it claimable.
-    proxy.omitted = "Jobboard-Steps-Version"
-    direct.record(job := direct.claim(handle := older.post()), [jobboard.NewStep("old")])
-    direct.abandon(job)
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT)
-    jobboard.Worker(app, until_idle=0).run()
-    assert handle.result(0) == [False, 1]
-    assert not any("digest" in step for each in operations(proxy) for step in each.get("steps", ()))
-
-
-def test_only_the_worker_s_claims_promise_to_know_races(app, direct):
+def test_only_the_worker_s_claims_promise_to_know_attempts(app, direct):
     elsewhere = direct.using(board=f"{direct.board}.elsewhere")
     elsewhere.post("t")
     handle = app.task(name="t")(lambda: [job.steps_version for job in (current().job, *elsewhere.claim_next())]).post()
     with working(app):
-        assert handle.result(TIMEOUT) == [2, None]
+        assert handle.result(TIMEOUT) == [3, None]
 
 
 @dataclasses.dataclass
@@ -224,7 +203,7 @@ def test_a_version_is_false_only_for_jobs_that_had_passed_it(app, job_board, dir
             await calls.sleep("first", 0)
             await calls.step("second", int)
 
-        return (await calls.together(main(), other()))[0] if has_company else await main()
+        return (await calls.together(main(), other(), has_context=True))[0] if has_company else await main()
 
     passed, waiting = notify.post(id=1), notify.post(id=2)
     passed.signal("before")

@@ -4,11 +4,10 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from jobboard import NewJob, Reject, current
+from jobboard import NewJob, current
 from jobboard._nodes import TIMEOUT, wait_for
 from jobboard._worker import runners, watch
 from support import HOUR, working
-from workflow_support import STYLES, task
 
 
 @pytest.fixture
@@ -51,9 +50,9 @@ def test_a_step_that_returns_early_because_it_is_lost_runs_again(app, direct, ti
     handle = mail.post()
     with ThreadPoolExecutor(1) as pool, working(app):
         assert has_ended.wait(TIMEOUT)
-        direct.wait(handle, TIMEOUT)
         time_is_up.clear()
-        direct.restore(handle)
+        if end == "cancel":
+            direct.restore(handle)
         assert handle.result(TIMEOUT) == "all"
 
 
@@ -62,20 +61,6 @@ def only_hooks_delay_timeouts(monkeypatch):
     for name in "_THREAD_CLEANUP", "_COROUTINE_CLEANUP":
         monkeypatch.setattr(watch, name, 0)
     monkeypatch.setattr(watch, "_WIND_UP", HOUR)
-
-
-def test_a_step_that_outlasts_its_timeout_is_recorded_although_a_watchdog_has_read_lost(app, direct, time_is_up, monkeypatch):
-    monkeypatch.setattr(watch, "_THREAD_CLEANUP", HOUR)
-
-    @app.task(max_failures=1, timeout=HOUR)
-    def pay():
-        run = current()
-        (watchdog := threading.Thread(target=wait_for, args=[lambda: run.lost])).start()
-        run.step("charge", lambda: time_is_up.set() or watchdog.join())
-
-    with working(app):
-        job = direct.wait(pay.post(), TIMEOUT)
-    assert [(step.name, step.state, step.late) for step in direct.steps(job)] == [("charge", "done", False)]
 
 
 @pytest.mark.usefixtures("only_hooks_delay_timeouts")
@@ -122,30 +107,6 @@ def test_a_timeout_is_not_delayed_if_a_child_has_the_id_of_a_purged_caller(app, 
             assert "timeout" in direct.wait(order, TIMEOUT).last_failure
         finally:
             may_end.set()
-
-
-@STYLES
-@pytest.mark.usefixtures("only_hooks_delay_timeouts")
-@pytest.mark.parametrize("max_failures", [1, 2])
-def test_compensation_waits_for_the_step_that_a_timeout_has_met(app, direct, style, time_is_up, max_failures):
-    may_end = threading.Event()
-    plain = app.task(name="plain", timeout=HOUR, max_failures=1)(lambda: may_end.wait(TIMEOUT))
-
-    @task(app, style, timeout=HOUR, max_failures=max_failures, on_trash=NewJob("refund", delay=HOUR))
-    async def order(calls):
-        if calls.run.job.failures:
-            raise Reject("the charge has exceeded its timeout, and is still in flight")
-        await calls.blocking("charge", lambda: time_is_up.set() or may_end.wait(TIMEOUT))
-
-    with working(app):
-        handle = order.post()
-        assert time_is_up.wait(TIMEOUT)
-        # It times out later, and is reported while its thread runs.
-        direct.wait(plain.post(), TIMEOUT)
-        failures = direct.get(handle).failures
-        may_end.set()
-        job = direct.wait(handle, TIMEOUT)
-    assert (failures, job.state, "exceeded its timeout" in job.last_failure) == (0, "TRASHED", True)
 
 
 def test_compensation_waits_for_a_child_that_is_cancelled_with_its_caller(app, direct):

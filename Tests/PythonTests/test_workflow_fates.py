@@ -4,7 +4,6 @@ import asyncio
 import json
 import sys
 import threading
-from contextlib import suppress
 
 import jobboard
 import pytest
@@ -50,7 +49,7 @@ def test_compensation_waits_for_the_step_that_a_cancel_has_met_and_sees_it(app, 
 
 @pytest.mark.usefixtures("proxied")
 @pytest.mark.parametrize("has_step", [False, True])
-def test_only_a_workflow_reports_the_end_of_a_cancelled_run(app, proxy, direct, has_step):
+def test_a_worker_reports_the_end_of_a_cancelled_run(app, proxy, direct, has_step):
     @app.task
     def cancelled():
         has_step and current().step("a", int)
@@ -58,7 +57,7 @@ def test_only_a_workflow_reports_the_end_of_a_cancelled_run(app, proxy, direct, 
 
     cancelled.post()
     jobboard.Worker(app, until_idle=0).run()
-    assert [each["ended"] for each in wind_ups(proxy)] == [True] * has_step
+    assert [each["ended"] for each in wind_ups(proxy)] == [True]
 
 
 @pytest.mark.usefixtures("proxied")
@@ -80,11 +79,8 @@ def test_a_worker_that_stops_reports_the_end_of_a_cancelled_coroutine(app, proxy
 
 
 @STYLES
-@pytest.mark.parametrize("end", ["in a later step", "in the handler", "after the handler"])
-@pytest.mark.parametrize("waits", [False, True])
-def test_a_restore_calls_a_failed_child_again_only_if_the_task_may_have_given_up(
-    app, job_board, direct, caplog, style, end, waits
-):
+@pytest.mark.parametrize("goes_on", [False, True])
+def test_a_restore_calls_a_failed_child_again_only_if_the_task_has_not_gone_on(app, job_board, direct, style, goes_on):
     calls_made, is_broken = [], [True]
 
     @app.task(max_failures=1)
@@ -92,56 +88,24 @@ def test_a_restore_calls_a_failed_child_again_only_if_the_task_may_have_given_up
         calls_made.append("card")
         return 1 / (not is_broken)
 
-    def reject_if(is_here):
-        if is_broken and is_here:
-            raise jobboard.Reject("out of stock")
-
     @task(app, style)
     async def pay(calls):
         try:
             await calls.call("card", by_card.job())
         except jobboard.JobFailed:
-            await calls.step("invoice", lambda: calls_made.append("invoice"))
-            await calls.step("reserve", lambda: reject_if(end == "in a later step"))
-            waits and await calls.sleep("due", 0)
-            reject_if(end != "after the handler")
-        reject_if(True)
+            goes_on and await calls.step("invoice", lambda: calls_made.append("invoice"))
+        if is_broken:
+            raise jobboard.Reject("out of stock")
 
     handle = pay.post()
     job_board.run_until_idle(app)
     is_broken.clear()
-    direct.restore(handle)
+    if goes_on:
+        with pytest.raises(errors.InvalidArgument):
+            direct.restore(handle)
+    direct.restore(handle, keep_steps=goes_on)
     job_board.run_until_idle(app)
-    is_called_again = end == "in the handler" or (end == "after the handler" and not waits)
-    assert (handle.result(0), calls_made) == (None, ["card", "invoice", *["card"] * is_called_again])
-    assert len(warnings(caplog, "--from-step card")) == (end == "after the handler" and waits)
-
-
-@pytest.mark.parametrize(
-    ("options", "is_trashed"), [({"max_failures": 1}, True), ({"reject_on": ValueError}, True), ({"backoff": HOUR}, False)]
-)
-def test_a_job_that_is_trashed_after_an_alert_names_the_restore_that_repeats_its_child(
-    app, job_board, direct, caplog, options, is_trashed
-):
-    is_broken = [True]
-    book = app.task(name="book", max_failures=1)(lambda: 1 / (not is_broken))
-    alert = app.task(name="alert")(lambda: None)
-
-    @app.task(**options)
-    def trip():
-        with suppress(jobboard.JobFailed):
-            return current().call("book it", book.job())
-        current().call("alert", alert.job())
-        raise ValueError("not booked")
-
-    handle = trip.post()
-    job_board.run_until_idle(app)
-    assert len(warnings(caplog, f"jobboard restore {handle.uuid} --board {direct.board} --from-step 'book it'")) == is_trashed
-    if is_trashed:
-        is_broken.clear()
-        direct.restore(handle, from_step="book it")
-        job_board.run_until_idle(app)
-        assert handle.result(0) == 1
+    assert (handle.result(0), calls_made) == (None, ["card", "invoice" if goes_on else "card"])
 
 
 def passed_on(error):
@@ -164,12 +128,11 @@ def test_a_restore_waits_again_for_the_signal_whose_timeout_has_trashed_the_job(
         try:
             return await calls.wait_for("approval", "3d")
         except TimeoutError as error:
-            await calls.step("tidy", int)
             end(error)
 
     handle = approve.post()
     job_board.run_until_idle(app, skip_timeouts=True)
-    assert [step.unhandled for step in direct.steps(handle)] == [True, False]
+    assert [step.unhandled for step in direct.steps(handle)] == [True]
     direct.restore(handle)
     job_board.run_until_idle(app)
     handle.signal("approval", "ann")
@@ -185,19 +148,18 @@ def test_all_failed_children_of_call_all_are_named_as_unhandled(app, job_board, 
 
 
 def test_a_restore_and_a_purge_log_their_warnings(app, job_board, direct, caplog):
-    child = app.task(name="child")(lambda: 1)
+    child = app.task(name="child", max_failures=1)(lambda divisor: 1 / divisor)
 
-    @app.task
+    @app.task(on_trash=NewJob("undo", delay=HOUR))
     def parent():
-        current().call("child", child.job())
-        current().step("charge", lambda: 1 / 0, keep_on=ZeroDivisionError)
+        current().call_all("children", [child.job(1), child.job(0)])
 
     handle = parent.post()
     job_board.run_until_idle(app)
-    expected = direct.explain(handle).restore_warnings
-    assert expected and direct.restore(handle).warnings == expected
-    direct.cancel(handle)
-    purged = direct.purge(direct.get(handle).steps[0].child.uuid)
+    done, failed = (step.child.uuid for step in direct.get(handle).steps)
+    expected = direct.explain(failed).restore_warnings
+    assert expected and direct.restore(failed).warnings == expected
+    purged = direct.purge(done)
     assert purged.warnings and all(warnings(caplog, text) for text in (*expected, *purged.warnings))
 
 
@@ -207,7 +169,9 @@ def test_only_the_default_limit_counts_from_the_last_new_step(app, job_board, di
     @task(app, style, **limit)
     async def flaky(calls):
         for number in range(21):
-            await calls.step(f"${number} fee", lambda number=number: 1 / (calls.run.job.failures > number))
+            await calls.step(f"${number} fee", int)
+            if calls.run.job.failures <= number:
+                raise ConnectionError
 
     handle = flaky.post()
     job_board.run_until_idle(app)

@@ -152,28 +152,6 @@ def test_a_thread_that_waits_long_for_the_cluster_is_not_left_behind(app, direct
     assert handle.result(0) == 7
 
 
-@STYLES
-def test_waits_that_follow_the_same_failing_step_keep_their_order(app, job_board, style):
-    @task(app, style)
-    async def repairing(calls):
-        async def repair():
-            fixes = []
-            while len(fixes) < 3:
-                with pytest.raises(ZeroDivisionError):
-                    await calls.step("try", lambda: 1 / 0)
-                fixes.append(await calls.wait_for("fix"))
-            return fixes
-
-        return (await calls.together(repair(), calls.wait_for("end")))[0]
-
-    handle = repairing.post()
-    for name, value in [("fix", 1), ("fix", 2), ("fix", 3), ("end", None)]:
-        job_board.run_until_idle(app)
-        handle.signal(name, value)
-    job_board.run_until_idle(app)
-    assert handle.result(0) == [1, 2, 3]
-
-
 class Forwarding(Exception):
     """As `urllib.error.HTTPError` does."""
 
@@ -191,7 +169,7 @@ class Lenient(Exception):
 
 @STYLES
 @pytest.mark.parametrize("kind", [Forwarding, Lenient])
-def test_a_kept_error_that_answers_for_unknown_attributes_trashes_its_job_in_a_later_run(app, job_board, direct, style, kind):
+def test_an_error_that_answers_for_unknown_attributes_is_recorded_like_any(app, job_board, direct, style, kind):
     causes = []
 
     def fetch():
@@ -202,11 +180,11 @@ def test_a_kept_error_that_answers_for_unknown_attributes_trashes_its_job_in_a_l
         try:
             await calls.step("fetch", fetch, keep_on=kind)
         except jobboard.errors.StepFailed as error:
-            causes.append((isinstance(error.__cause__, kind), bool(getattr(error.__cause__, "code", None))))
+            causes.append(error.details)
             await calls.sleep("resume", 0)
             raise
 
     handle = fetching.post()
     job_board.run_until_idle(app)
-    assert (direct.get(handle).state, causes) == ("TRASHED", [(True, False)] * 2)
+    assert (direct.get(handle).state, causes) == ("TRASHED", [{"type": kind.__name__, "message": ""}] * 2)
     assert next(iter(direct.steps(handle))).unhandled

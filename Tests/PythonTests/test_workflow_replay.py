@@ -1,14 +1,11 @@
 """Every run sees what the first one saw, whatever the order of its branches."""
 
 import asyncio
-import errno
 import threading
-from types import SimpleNamespace
-from urllib.error import URLError
 
 import jobboard
 import pytest
-from jobboard import NewJob, NewStep, current, errors
+from jobboard import NewJob, NewStep, current
 from jobboard._core import digests
 from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, working
@@ -16,7 +13,7 @@ from workflow_support import STYLES, states, task, warnings
 
 
 def recorded(client, handle, *steps):
-    """As a worker of 0.4.0 would have left them."""
+    """Without the digests of their branches, as a program that records by hand leaves them."""
     client.record(job := client.claim(handle), steps)
     client.abandon(job)
 
@@ -68,24 +65,6 @@ def test_a_sleep_with_a_computed_duration_is_found_by_its_position(app, job_boar
     recorded(direct, handle, NewStep.sleep("until due", 0))
     job_board.run_until_idle(app)
     assert (handle.result(0), list(states(direct, handle))) == (None, ["until due"])
-
-
-def test_a_wait_whose_signal_is_renamed_keeps_its_value_even_if_no_step_follows(app, job_board, direct):
-    handle = app.task(name="t")(lambda: current().wait_for("answer", signal="approved")).post()
-    handle.signal("ok", "ann")
-    recorded(direct, handle, NewStep.wait("answer", signal="ok"))
-    job_board.run_until_idle(app)
-    assert (handle.result(0), states(direct, handle)) == ("ann", {"answer": "done"})
-
-
-def test_threads_warn_of_waits_that_they_can_not_tell_apart(app, job_board, direct, caplog):
-    @task(app, "threads")
-    async def twins(calls):
-        await calls.together(calls.wait_for("answer"), calls.wait_for("answer"))
-
-    recorded(direct, handle := twins.post(), NewStep.wait("answer"), NewStep.wait("answer#2", signal="answer"))
-    job_board.run_until_idle(app)
-    assert [handle.uuid in text for text in warnings(caplog, "ambiguous")] == [True]
 
 
 async def first_of(*coroutines):
@@ -180,9 +159,7 @@ def test_gather_raises_the_same_error_in_every_run(app, job_board, direct):
 
 
 @STYLES
-@pytest.mark.parametrize(
-    ("later", "results"), [("cab", "CAB"), ("dcba", "DCBA"), ("ca", "CA"), ("axc", "ABC"), ("xca", "BCA"), ("abc", "ABC")]
-)
+@pytest.mark.parametrize(("later", "results"), [("cab", "CAB"), ("dcba", "DCBA"), ("axc", "ABC"), ("xca", "BCA"), ("abc", "ABC")])
 def test_children_are_found_by_their_details_in_any_order(app, job_board, style, later, results, caplog):
     upper = app.task(name="upper")(lambda file: file.upper())
 
@@ -208,98 +185,6 @@ def test_a_child_s_digest_is_of_canonical_json():
     expected = digests.of_text('t\n{"z":{"a":null,"b":"\\n\\u0001"},"é":[2,0.5]}'.encode())
     assert (digests.of_child(job), digests.is_of(job, expected)) == (expected, True)
     assert digests.of_child(NewJob("t")) == digests.of_text(b"t\nnull") != expected
-
-
-class PaymentError(Exception):
-    pass
-
-
-class Declined(PaymentError):
-    def __init__(self, card, reason):
-        self.card, self.reason = card, reason
-
-    def __str__(self):
-        return f"{self.card}: {self.reason}"
-
-
-@STYLES
-@pytest.mark.parametrize("error", [Declined(7, "expired"), PaymentError("down"), KeyError("card")])
-def test_the_cause_of_a_kept_error_has_its_class_and_message_in_every_run(app, job_board, style, error):
-    causes = []
-
-    def charge():
-        raise error
-
-    @task(app, style)
-    async def pay(calls):
-        try:
-            await calls.step("card", charge, keep_on=(PaymentError, LookupError))
-        except errors.StepFailed as failure:
-            causes.append(failure.__cause__)
-        await calls.sleep("resume", 0)
-
-    pay.post()
-    job_board.run_until_idle(app)
-    first, later = causes
-    assert first is error and isinstance(later, type(error)) and str(later) == str(error)
-
-
-class Refused(OSError):
-    def __init__(self):
-        self.code, self.is_final, self.hint, self.authorization, self._pin = "expired", True, None, "Bearer sk_1", 1234
-        self.response = SimpleNamespace(status_code=402, text="sk_1", json=lambda: {"error": {"id": "sk_1"}})
-        self.response.headers = {"Retry-After": "0"}
-
-    @property
-    def pin(self):
-        return self._pin
-
-
-@pytest.mark.parametrize("is_from_0_4", [False, True])
-def test_a_kept_error_stores_no_secret_and_all_its_attributes_can_be_read(app, job_board, direct, is_from_0_4):
-    stored = []
-
-    def charge():
-        raise Refused
-
-    @app.task
-    def pay():
-        with pytest.raises(errors.StepFailed) as failure:
-            current().step("card", charge, keep_on=Refused)
-        cause = failure.value.__cause__
-        others = [cause.authorization.lower(), cause.pin, cause.response.text[:9], cause.response.json()["error"].get("id")]
-        current().sleep("resume", int(cause.response.headers["Retry-After"]) * float(cause.pin))
-        stored.append(current().job.steps[0].value.get("attributes"))
-        return [cause.code, cause.is_final, cause.hint, cause.response.status_code >= 400, others, sorted(failure.value.details)]
-
-    handle = pay.post()
-    if is_from_0_4:
-        recorded(direct, handle, NewStep.error("card", "Refused", ""))
-    job_board.run_until_idle(app)
-    kept = ["", "", "", False] if is_from_0_4 else ["expired", True, None, True]
-    assert handle.result(0) == [*kept, [""] * 4, ["message", "type"]]
-    attributes = {"code": "expired", "is_final": True, "hint": None, "authorization": {}, "response": {"status_code": 402}}
-    assert stored == [None if is_from_0_4 else attributes]
-
-
-@pytest.mark.parametrize("is_wrapped", [False, True])
-def test_a_kept_error_has_its_errno_in_every_run(app, job_board, is_wrapped):
-    seen, full = [], OSError(errno.ENOSPC, "the disk is full")
-
-    def save():
-        raise URLError(full) if is_wrapped else full
-
-    @app.task
-    def store():
-        with pytest.raises(errors.StepFailed) as failure:
-            current().step("save", save, keep_on=OSError)
-        cause = failure.value.__cause__
-        seen.append(((cause.reason if is_wrapped else cause).errno, str(cause)))
-        current().sleep("resume", 0)
-
-    store.post()
-    job_board.run_until_idle(app)
-    assert seen == [(errno.ENOSPC, seen[0][1])] * 2
 
 
 @STYLES

@@ -11,15 +11,16 @@ from support import HOUR, operations, working
 
 def test_a_step_sends_only_itself_and_the_wait_goes_with_the_ending(app, proxy, direct):
     @app.task
-    def counting():
+    async def counting():
         for number in range(10, 30):
-            current().step(f"step {number}", lambda: "value")
-        current().sleep("rest", HOUR)
+            await current().astep(f"step {number}", lambda: "value")
+        await current().asleep("rest", HOUR)
 
     counting.post()
     jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=TIMEOUT)
     jobboard.Worker(app, until_idle=0).run()
     *steps, ending = [each for each in operations(proxy) if each["action"] not in ("claim_next", "post")]
+    assert all(each["steps"][0].pop("duration_ms") for each in steps)
     assert (len(steps), len({len(json.dumps(step)) for step in steps})) == (20, 1)
     assert (ending["steps"][0]["name"], ending["suspend"]) == ("rest", {"all": ["rest"]})
 

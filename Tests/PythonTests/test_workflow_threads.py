@@ -7,15 +7,14 @@ import jobboard
 import pytest
 from jobboard import Suspended, current
 from jobboard._nodes import TIMEOUT, wait_for
-from jobboard._workflows import polling, waiting_threads
+from jobboard._workflows import polling, suspender, waiting_threads
 from support import HOUR, working
 from workflow_support import STYLES, states, task
 
 
 @pytest.fixture
 def without_timeouts(monkeypatch):
-    for name in "_BRANCH_TIMEOUT", "_START_TIMEOUT":
-        monkeypatch.setattr(waiting_threads, name, HOUR)
+    monkeypatch.setattr(suspender, "_QUIET", HOUR)
 
 
 def in_pool(side, own):
@@ -65,7 +64,6 @@ def test_a_sequential_task_is_suspended_without_a_pause(app, job_board, direct, 
     assert direct.get(handle).suspended.step.name == "go"
 
 
-@pytest.mark.usefixtures("without_timeouts")
 def test_a_pool_with_fewer_threads_than_calls_gets_through_them(app, job_board):
     double = app.task(name="double")(lambda number: 2 * number)
 
@@ -132,88 +130,3 @@ def test_a_run_with_many_steps_is_suspended_for_a_slow_child(app, job_board, dir
     handle = app.task(name="t")(lambda: [current().sleep("resume", 0), current().call("slow", slow)]).post()
     job_board.run_until_idle(app, concurrency=2)
     assert (direct.get(handle).suspended.step.name, direct.count()) == ("slow", 2)
-
-
-@pytest.mark.parametrize("kind", [threading.Lock, threading.Semaphore])
-@pytest.mark.usefixtures("without_timeouts")
-def test_a_step_gets_the_lock_that_a_waiting_thread_holds(app, direct, kind, monkeypatch):
-    monkeypatch.setattr(waiting_threads, "_DEADLOCK", 0.05)
-    asked = []
-
-    @app.task
-    def locked():
-        run, lock, is_held, is_asking = current(), kind(), threading.Event(), threading.Event()
-
-        def wait():
-            with lock:
-                is_held.set()
-                run.job.steps or is_asking.wait(TIMEOUT)
-                return run.wait_for("approval")
-
-        def ask():
-            is_asking.set()
-            is_held.wait(TIMEOUT)
-            with lock:
-                asked.append(1)
-
-        with ThreadPoolExecutor(1) as pool:
-            answer = pool.submit(wait)
-            run.step("ask", ask)
-            run.step("remind", lambda: direct.signal(run.job, "approval", "ann").uuid)
-            return answer.result()
-
-    with working(app):
-        assert (locked.post().result(TIMEOUT), asked) == ("ann", [1])
-
-
-@pytest.mark.parametrize("is_raised", [True, False])
-def test_a_step_that_fails_once_it_has_the_lock_is_not_repeated_forever(app, direct, is_raised, monkeypatch):
-    monkeypatch.setattr(waiting_threads, "_DEADLOCK", 0.05)
-    tries = []
-
-    @app.task(max_failures=2, backoff=0)
-    def locked():
-        run, lock, is_held, is_asking = current(), threading.Lock(), threading.Event(), threading.Event()
-
-        def wait():
-            with lock:
-                is_held.set()
-                is_asking.wait(TIMEOUT)
-                run.wait_for("approval")
-
-        def charge():
-            is_asking.set()
-            is_held.wait(TIMEOUT)
-            with lock:
-                tries.append(1)
-            raise jobboard.Reject("declined")
-
-        with ThreadPoolExecutor(2) as pool:
-            futures = [pool.submit(wait), pool.submit(run.step, "charge", charge)]
-            futures[is_raised].result()
-
-    with working(app):
-        assert (direct.wait(locked.post(), TIMEOUT).state, len(tries)) == ("TRASHED", 1 if is_raised else 2)
-
-
-def test_a_step_that_waits_for_an_event_does_not_unwind_the_thread_that_will_set_it(app, direct, monkeypatch):
-    stop, looks, are_locking = threading.Event(), [], waiting_threads.WaitingThreads._are_steps_locking
-    monkeypatch.setattr(waiting_threads, "_DEADLOCK", 0.05)
-    monkeypatch.setattr(waiting_threads.WaitingThreads, "_are_steps_locking", lambda it: looks.append(are_locking(it)))
-
-    @app.task
-    def serve():
-        def until_stopped():
-            wait_for(lambda: stop._cond._waiters)
-            run.wait_for("stop")
-            stop.set()
-
-        run = current()
-        in_pool(until_stopped, lambda: run.step("serve", lambda: stop.wait(TIMEOUT)))
-
-    with working(app):
-        handle = serve.post()
-        wait_for(lambda: looks)
-        handle.signal("stop")
-        handle.result(TIMEOUT)
-    assert not any(looks)

@@ -1,6 +1,5 @@
 """Runs that steps beside waits keep going, and steps that outlast their claims."""
 
-import asyncio
 import threading
 
 import jobboard
@@ -15,7 +14,7 @@ from workflow_support import STYLES, states, task, warnings
 def relay(app, client, style, runs, steps):
     """Each branch's step wakes the next branch, and lasts until that has begun its own step or is held."""
 
-    @task(app, style, timeout=HOUR, max_failures=1)
+    @task(app, style, max_run=HOUR, max_failures=1)
     async def mailing(calls):
         def mail(number):
             steps.append(number)
@@ -58,7 +57,7 @@ def test_a_step_that_has_not_followed_such_a_wait_holds_none_up(app, direct, mon
     monkeypatch.setattr(suspender, "_HOLD_FROM", 0)
     heard = []
 
-    @task(app, style, timeout=HOUR)
+    @task(app, style, max_run=HOUR)
     async def serving(calls):
         async def listen():
             heard.extend([await calls.wait_for("note"), await calls.wait_for("note")])
@@ -113,7 +112,7 @@ def test_a_step_that_grows_old_ends_the_hold(app, direct, monkeypatch, style):
     monkeypatch.setattr(suspender, "_HOLD_FROM", 0)
     steps = []
 
-    @task(app, style, timeout=HOUR, max_failures=1)
+    @task(app, style, max_run=HOUR, max_failures=1)
     async def export(calls):
         def long_step():
             wait_for(lambda: len(calls.run._steps.open()) == 1)
@@ -139,44 +138,3 @@ def test_a_step_that_grows_old_ends_the_hold(app, direct, monkeypatch, style):
     with working(app):
         export.post().result(TIMEOUT)
     assert steps == [True, "short"]
-
-
-def test_a_wait_is_not_held_while_a_step_has_a_timeout_of_the_task_s_own(app, direct, monkeypatch):
-    monkeypatch.setattr(suspender, "_HOLD_FROM", 0)
-    runs = []
-
-    @app.task(timeout=HOUR, max_failures=1)
-    async def order():
-        def charge():
-            wait_for(lambda: "first" in states(direct, run.job) and len(run._steps.open()) == 2)
-            direct.signal(run.job, "mail")
-            wait_for(lambda: getattr(run._workflow.journal.history.steps.get("mail"), "state", None) == "done")
-            return "charged"
-
-        def first_step():
-            wait_for(lambda: {"pay", "pack", "mail"} <= set(states(direct, run.job)))
-            direct.signal(run.job, "pack")
-            wait_for(lambda: "packing" in run._steps.calls)
-            direct.signal(run.job, "pay")
-            wait_for(lambda: "charge" in run._steps.calls)
-
-        async def pay():
-            await run.await_for("pay")
-            work = run.astep("charge", lambda: asyncio.to_thread(charge))
-            try:
-                return await asyncio.wait_for(work, TIMEOUT / 2)
-            finally:
-                paid.set()
-
-        async def pack():
-            await run.await_for("pack")
-            await run.astep("packing", paid.wait)
-
-        run = jobboard.current()
-        runs.append(1)
-        paid = asyncio.Event()
-        first = run.astep("first", lambda: asyncio.to_thread(first_step))
-        return (await asyncio.gather(pay(), pack(), run.await_for("mail"), first))[0]
-
-    with working(app):
-        assert (order.post().result(TIMEOUT), len(runs)) == ("charged", 1)

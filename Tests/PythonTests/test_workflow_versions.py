@@ -42,18 +42,12 @@ def test_work_that_is_added_before_a_version_does_not_hide_the_old_path(app, job
 
 @STYLES
 @pytest.mark.parametrize("resumes", [False, True])
-def test_pauses_between_the_tries_of_a_step_do_not_make_a_new_job_old(app, job_board, style, resumes):
-    # The third run succeeds at its first try, and so skips both pauses.
+def test_pauses_between_the_attempts_of_a_step_do_not_make_a_new_job_old(app, job_board, style, resumes):
     divisors = iter([0, 0, 0, 1])
 
     @task(app, style)
     async def collect(calls):
-        while True:
-            try:
-                await calls.step("charge", lambda: 1 / next(divisors))
-                break
-            except ZeroDivisionError:
-                await calls.sleep("again", HOUR)
+        await calls.step("charge", lambda: 1 / next(divisors), backoff=HOUR)
         resumes and await calls.sleep("resume", 0)
         return await calls.version("receipt")
 
@@ -76,7 +70,9 @@ def test_a_step_that_is_named_like_a_version_is_an_ordinary_one(app, job_board, 
 
 
 @pytest.mark.parametrize("order", [("step", "version"), ("version", "step"), ("version", "sleep"), ("earlier step", "version")])
-def test_a_step_and_a_version_do_not_take_each_other_s_answers(app, job_board, order):
+def test_a_step_and_a_version_do_not_take_each_other_s_answers(app, job_board, direct, order):
+    direct.configure(first_backoff=HOUR, longest_backoff=HOUR)
+
     @app.task
     def clashing():
         run = current()
@@ -90,8 +86,8 @@ def test_a_step_and_a_version_do_not_take_each_other_s_answers(app, job_board, o
 
     handle = clashing.post()
     job_board.run_until_idle(app)
-    with pytest.raises(jobboard.JobFailed, match=r"used twice|is now a version"):
-        handle.result(0)
+    job = direct.get(handle)
+    assert "is now a version" in job.held.reason if "earlier step" in order else "used twice" in job.last_failure
 
 
 @STYLES
@@ -110,7 +106,7 @@ def test_a_step_inside_another_branch_s_step_does_not_make_a_new_job_old(app, jo
             style == "threads" and is_replayed.wait(TIMEOUT)
             return await calls.version("v")
 
-        return (await calls.together(nesting(), asking()))[1]
+        return (await calls.together(nesting(), asking(), has_context=True))[1]
 
     handle = order.post()
     direct.record(job := direct.claim(handle), [NewStep.wait("go"), NewStep("inner", 0), NewStep("outer", 0)])

@@ -245,8 +245,6 @@ def test_a_mistake_with_a_wait_trashes_the_job_at_once(app, job_board):
         "'a' is used twice": lambda run: [run.step("a", int), run.sleep("a", 1)],
         "'b' is used twice": lambda run: [run.sleep("b", 0), run.step("b", int)],
         "'c' is used twice": lambda run: [run.call("c", child.job()) for _ in range(2)],
-        "recorded as a sleep, but is now a result": lambda run: run.step("a", int) if run.job.steps else run.sleep("a", 0),
-        "as a sleep, but is now a call": lambda run: run.call("a", child.job()) if run.job.steps else run.sleep("a", 0),
         "can't wait inside the step 'a'": lambda run: run.step("a", lambda: run.sleep("b", 1)),
         "needs a duration or until": lambda run: run.sleep("a"),
         "either timeout or until": lambda run: run.wait_for("a", 1, until="2030-01-01T00:00:00Z"),
@@ -274,29 +272,13 @@ def test_a_step_beyond_the_last_that_fits_is_refused_before_its_work(app, job_bo
     @app.task
     def endless():
         for number in range(9):
-            with contextlib.suppress(ZeroDivisionError):
-                current().step(f"failing {number}", lambda: 1 / 0)
             current().step(f"step {number}", lambda: calls.append(1))
 
     handle = endless.post()
     job_board.run_until_idle(app)
-    with pytest.raises(jobboard.JobFailed, match="'failing 3' was not started: a job has room for 3 steps"):
+    with pytest.raises(jobboard.JobFailed, match="'step 3' was not started: a job has room for 3 steps"):
         handle.result(0)
     assert len(calls) == 3
-
-
-def test_steps_with_names_that_the_cluster_refuses_still_work_beside_the_others(app, job_board, direct):
-    calls, names = [], ["line\nbreak", "plain", "é" * 128, "\x7f"]
-
-    @app.task
-    def odd():
-        results = [current().step(name, lambda: calls.append(1) or len(calls)) for name in names]
-        current().sleep("pause", 0)
-        return results
-
-    handle = odd.post()
-    job_board.run_until_idle(app)
-    assert (handle.result(0), len(calls), list(states(direct, handle))) == ([1, 2, 3, 4], 4, ["plain", "pause"])
 
 
 @pytest.mark.long

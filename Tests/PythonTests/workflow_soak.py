@@ -2,7 +2,7 @@
 
     Scripts/check-python run Tests/PythonTests/workflow_soak.py --seed 1 --workflows 10000
 
-Workers of 0.3.0 share the jobs that begin with plain steps. The seed fixes the workflows and the order of the faults, but
+Workers of the last release share some of the jobs. The seed fixes the workflows and the order of the faults, but
 not their timing. JOBBOARD names the server.
 
 Every result must come from the last call of each step. A step may run again only if it never returned, and its worker was
@@ -140,7 +140,7 @@ class Soak:
                 wait_for(lambda count=count: self.unfinished() != count, seconds=90)
 
     def run(self, seconds):
-        commit = (ROOT / "Tests/ReleasedTests/Releases/0.3.0/commit").read_text().strip()
+        commit = (ROOT / "Tests/ReleasedTests/Releases/0.6.0/commit").read_text().strip()
         archive = subprocess.check_output(["git", "-C", ROOT, "archive", commit, "Clients/python"])
         subprocess.run(["tar", "-x", "-C", self.folder], input=archive, check=True)
         shutil.copy(tasks.__file__, self.folder)
@@ -192,7 +192,7 @@ def main():
         shutil.rmtree(folder)
     print(f"{len(record.jobs)} jobs ran {len(record.calls)} steps; {late[False]} signals beat a timeout, {late[True]} did not")
     print(f"unrecorded steps ran again {excuses['killed']} times after a kill, and {excuses['lost']} times after a lost claim")
-    print(f"jobs went {handovers[0]} times from a worker of 0.3.0 to one of today, and {handovers[1]} times the other way")
+    print(f"jobs went {handovers[0]} times from a released worker to one of today, and {handovers[1]} times the other way")
     print(
         f"seed {options.seed}: {options.workflows} workflows, {counts['kill']} killed workers, {counts['deploy']} deploys, "
         f"{counts['leader']} killed leaders in {time.monotonic() - started:.0f} s; {len(problems)} problems"

@@ -1,6 +1,7 @@
 """What the tests of workflows' laws share."""
 
 import asyncio
+import contextvars
 import inspect
 from concurrent.futures import ThreadPoolExecutor
 
@@ -44,11 +45,13 @@ class Calls:
         """A step whose function blocks."""
         return await self.step(name, function if self._has_threads else lambda: asyncio.to_thread(function))
 
-    async def together(self, *coroutines):
+    async def together(self, *coroutines, has_context=False):
+        """`has_context`: a thread gets a copy of the run's context, which makes its call a known branch."""
         if not self._has_threads:
             return await asyncio.gather(*coroutines)
         with ThreadPoolExecutor(len(coroutines)) as pool:
-            return list(pool.map(_finished, coroutines))
+            contexts = [contextvars.copy_context() if has_context else contextvars.Context() for _ in coroutines]
+            return list(pool.map(lambda context, each: context.run(_finished, each), contexts, coroutines))
 
 
 def task(app, style, **options):

@@ -13,7 +13,6 @@ from uuid import UUID
 
 from jobboard import _convert
 from jobboard._client import Client
-from jobboard._core import values
 from jobboard._core.cluster import default_board
 from jobboard._core.default_limit import MAX_FAILURES
 from jobboard._core.flow import ScheduleOptions
@@ -21,7 +20,7 @@ from jobboard._core.posts import JobOptions, NewJob, Post
 from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
 from jobboard._handle import JobHandle
-from jobboard._rules import DEFAULT, STRICT, Rules, RunOptions, TaskOptions, checked, warn_once, with_hook
+from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions, checked, refuse_false, warn_once, with_hook
 from jobboard._tasks import keys, signatures
 from jobboard._tasks.arguments import bind_details, by_name
 from jobboard._tasks.definitions import redefine
@@ -48,7 +47,7 @@ class App:
     """A set of tasks. The environment and files are read when its client is first used.
 
     `convert`: the default for the tasks' option of that name.
-    `strict`: likewise. Set it in every new app.
+    `strict`: likewise.
 
     The other arguments are those of `Client`.
     """
@@ -58,8 +57,6 @@ class App:
     _stand_in: ClassVar[Callable[[str | None], str] | None] = None
     #: Added to the log line for a job whose name is unknown.
     _unknown_advice = ""
-    #: Prefixed, since subclasses have attributes of their own.
-    _jobboard_strict = _jobboard_has_strict_task = False
 
     def __init__(
         self,
@@ -71,8 +68,9 @@ class App:
         token: str | None = None,
         token_file: File | None = None,
         convert: bool = False,
-        strict: bool = False,
+        strict: bool = True,
     ) -> None:
+        refuse_false(strict)
         self.tasks: dict[str, Task[..., Any]] = {}
         self._middleware: list[Middleware] = []
         self._post_hooks: list[Callable[[Post], object]] = []
@@ -82,8 +80,6 @@ class App:
         self._unnamed_schedules: dict[tuple[str, str], object] = {}
         self._urls, self._board, self._timeout = urls, None if board is None else board_name(board), timeout
         self._credentials, self._convert = Credentials(tls_ca, token, token_file), convert
-        self._jobboard_strict = strict
-        self._jobboard_has_strict_task = strict and type(self).handler is not App.handler
         self._client: Client | None = None
         self._async_client: AsyncClient | None = None
 
@@ -148,14 +144,13 @@ class App:
         if unknown := job_options.keys() - TaskOptions.__annotations__.keys():
             known = ", ".join([*RunOptions.__annotations__, *JobOptions.__annotations__])
             raise TypeError(f"unknown job option {unknown.pop()!r}; the options of a task are {known}")
-        rules = Rules.take(job_options, self._convert, self._jobboard_strict)
+        rules = Rules.take(job_options, self._convert)
 
         def register(function: Callable[_P, _R]) -> Task[_P, _R]:
             task = Task(self, function, name, rules).using(board=board, **cast(JobOptions, job_options))
             if (earlier := self.tasks.get(task.name)) is not None:
                 redefine(earlier, task)
             self.tasks[task.name], self._task_boards[task.board] = task, None
-            self._jobboard_has_strict_task |= rules.strict
             return task
 
         return register if function is None else register(function)
@@ -208,7 +203,7 @@ class App:
         return bind_details(job, task.function, task._converter, task._signature)
 
     def _rules_for(self, job: Job) -> Rules:
-        return task._rules if (task := self.tasks.get(job.name)) is not None else STRICT if self._jobboard_strict else DEFAULT
+        return DEFAULT if (task := self.tasks.get(job.name)) is None else task._rules
 
     def _middleware_for(self, job: Job) -> list[Middleware]:
         return self._middleware
@@ -225,8 +220,6 @@ class App:
         job._board = board if board is None or self._redirect is None else self._client_for(board).board
         job._is_diverted = board is not None and name in self.tasks and self.tasks[name].board != board
         job._home = self._board or ""
-        if rules.max_run is not None:
-            job.fields = {"max_run_ms": values.milliseconds(rules.max_run, "timeout"), **job.fields}
         if "key" in options and name in self.tasks:
             job._has_task_key = options["key"] == self.tasks[name]._options.get("key")
         undo = options.get("on_trash")
@@ -265,8 +258,6 @@ class Task(Generic[_P, _R]):
         self._options: JobOptions = {}
         self._rules = rules
         self._converter = _convert.Converter(function) if rules.convert else None
-        #: Gets an entry when another function takes the name. The variants of `using` share it.
-        self._replaced: list[str] = []
         self._signature = signatures.for_binding(function)
         for parameter in self._signature.parameters.values():
             if parameter.kind in (parameter.POSITIONAL_ONLY, parameter.VAR_POSITIONAL):
@@ -290,8 +281,6 @@ class Task(Generic[_P, _R]):
 
     def job(self, /, *args: _P.args, **kwargs: _P.kwargs) -> NewJob:
         """The job that `post` would post, for `Client.post_many`. It carries the span that is current at this call."""
-        if self._replaced:
-            raise InvalidArgument(self._replaced[0])
         try:
             details = by_name(self._signature, self._orders, args, kwargs)
             plain = details if self._converter is None else self._converter.dump((), details)[1]

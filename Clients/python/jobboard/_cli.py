@@ -5,8 +5,9 @@ Stopping a task:
   later is killed.
 - After a timeout, a thread has 1 s to return and a coroutine 5 s. After a cancel or a lost claim, both have `--grace`, or the
   rest of their time limit if that is shorter. Meanwhile their process doesn't start the same job again.
-- An `on_trash` job must not start beside the work that it undoes. So a timeout in a step of a job that has one, or in a child
-  below such a job, is reported when the task returns, but after 60 s at most. If `max_run` comes first, that is the failure.
+- An `on_trash` job must not start beside the work that it undoes. So a timeout beside a thread of a job that has one, or in a
+  child below such a job, is reported when the task returns, but after 60 s at most. If `max_run` comes first, that is the
+  failure.
 - If the task hasn't returned by then, a new process takes over, and the old one is killed once its other tasks finish.
 - Cancelling a coroutine doesn't end its programs. The worker logs a warning for each one that `asyncio` has started.
 - A task that consumes, abandons or trashes its own job is not stopped for that.
@@ -41,7 +42,7 @@ Prefetch:
 - Without `--prefetch`, a process claims up to 120 extra jobs while tasks take less time than a request. It abandons any that
   haven't started within 50 ms, and stops claiming ahead when it gets a job whose group has a limit.
 - A claim that is abandoned unstarted doesn't count, so the job's first run sees `claims == 1`. It does count if the process
-  crashes, and before format 4.
+  crashes.
 - Either way, the claim frees a key that has `key_until="claimed"`, and becomes a lost claim if the machine fails.
 
 Refused tokens and certificates:
@@ -82,11 +83,6 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("app", metavar="MODULE[:APP]", help="where the app is, such as tasks:app")
     parser.add_argument("--url", help="the nodes, separated by commas (default: the app's, JOBBOARD_URL or 127.0.0.1:7301)")
     command.add_arguments(parser)
-    checks = "run no job, but list the strict jobs that this code would hold or break, and exit with 1 if there are any"
-    checks += ". It writes nothing"
-    parser.add_argument("--check", action="store_true", help=f"{checks} and runs no step, but the code between steps does run")
-    source = "like --check, for the jobs in a file with the output of 'jobboard list --with-steps -o json'"
-    parser.add_argument("--check-file", metavar="FILE", help=source)
     levels = ["debug", "info", "warning", "error"]
     parser.add_argument("--log-level", type=str.lower, choices=levels, default="info", help="what to log, also for tasks")
     parser.add_argument("--version", action="version", version=jobboard.__version__)
@@ -137,8 +133,6 @@ def main(arguments: Sequence[str] | None = None) -> int:
     is_supervised = arguments is None or options.processes > 1
     try:
         set_up_logs = functools.partial(logs.configure, options.log_level, has_level)
-        if options.check or options.check_file is not None:
-            return command.check(load, set_up_logs, options)
         return command.work(load, set_up_logs, options, [sys.executable, *again] if is_supervised else None)
     except JobboardError as error:
         print(f"jobboard-worker: {without_tokens(str(error))}", file=sys.stderr)

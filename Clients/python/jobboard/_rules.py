@@ -8,7 +8,7 @@ import math
 import random
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any, TypedDict, cast
 
 from jobboard._core import values
@@ -22,8 +22,8 @@ from jobboard.errors import InvalidArgument, JobboardError
 from jobboard.models import Claim, Job
 
 Exceptions = type[BaseException] | Iterable[type[BaseException]]
-#: Seconds. The cluster refuses a `max_run` of over 100 years.
-_LONGEST_RUN = 3e9
+#: Seconds. The cluster refuses a delay of over 100 years.
+_LONGEST_DELAY = 3e9
 #: Seconds between two warnings of the same refusal on a board.
 _QUIET = 10
 _quiet_until: dict[tuple[str, str, str], float] = {}
@@ -65,7 +65,7 @@ BackoffFunction = Callable[[int, BaseException], Duration]
 
 
 def _delay_seconds(given: Duration) -> float:
-    if (seconds := values.seconds(given, "backoff")) > _LONGEST_RUN:
+    if (seconds := values.seconds(given, "backoff")) > _LONGEST_DELAY:
         raise InvalidArgument(f"backoff must be less than 95 years; got {given!r}")
     return seconds
 
@@ -84,6 +84,11 @@ def _backoff(given: Any) -> Backoff | float | tuple[float, ...] | BackoffFunctio
     return cast(BackoffFunction, given)
 
 
+def refuse_false(strict: object) -> None:
+    if strict is not None and not strict:
+        raise InvalidArgument("strict can't be false: with unrecorded errors, a workflow could take two paths; omit the option")
+
+
 class RunOptions(TypedDict, total=False):
     """None is the same as omitting an option."""
 
@@ -100,8 +105,7 @@ class RunOptions(TypedDict, total=False):
 class TaskOptions(JobOptions, RunOptions, total=False):
     """The options of `App.task`. It also takes all `JobOptions`, as defaults for the task's jobs.
 
-    `timeout`: how long each step, and the code between two, may take before that is a failure. Without `strict`, it limits the
-      whole run, and also sets a slightly longer `max_run`.
+    `timeout`: how long each step, and the code between two, may take before that is a failure.
     `isolated`: run each job alone in a process, which can be interrupted at once. Default: False.
     `at_most_once`: never start a job a second time; one that fails or is interrupted goes to the trash. Default: False.
     `backoff`: the delay after a failure. A duration is used as it is, and so are those of a list, whose last one repeats.
@@ -109,10 +113,9 @@ class TaskOptions(JobOptions, RunOptions, total=False):
     `retry_on`: the only exceptions that are retried; others trash the job. A timeout is retried regardless. Default: all.
     `reject_on`: exceptions that trash the job, even if `retry_on` has them. Both look inside exception groups.
     `convert`: convert the arguments and the result by their annotations, with pydantic. Default: the app's.
-    `strict`: follow the rules of strict apps, which need format 6. Default: the app's.
+    `strict`: has no effect, and can't be false.
 
     At most once:
-    - It needs format 6. Until then, the worker logs an error, and returns such jobs for 10 s without starting them.
     - Just before the middleware and the task, the worker tells the cluster that this claim is the job's last. That takes a
       request. If the worker dies right after it, the job is trashed without having run.
     - An exception, `Retry`, a timeout, and details that don't fit trash the job. So does any other end of the claim, with a
@@ -147,14 +150,11 @@ class TaskOptions(JobOptions, RunOptions, total=False):
     - A result has all fields. To treat a step's result like an argument, set `__jobboard_defaults__ = "omit"`.
 
     Changing types:
-    - A strict job that has steps is held while its details or a recorded result don't fit the annotations.
-    - During a deployment, a worker may get details or a stored step that don't fit its annotations. With `convert`, it returns
+    - A job that has steps is held while its details or a recorded result don't fit the annotations.
+    - During a deployment, a worker may get a new job whose details don't fit its annotations. With `convert`, it returns
       the job to the board for 10 s without counting a failure. The 360th time in a row, it trashes the job instead.
     - A job without `max_failures` is taken to come from another program. Its details wait for another worker only if they have an
       unknown argument, field, enum member or tag. Any other mismatch trashes it at once.
-    - A job with `max_failures` that a library has posted without a task, as with `Client.post`, fails instead of waiting, until
-      it reaches that limit. It does wait if it has an unknown argument, and all others fit. A worker can tell such a job only if
-      the library is of 0.5.0 or later, and has chosen the job's uuid.
     - By default, pydantic drops a field that the worker's model lacks. Give the model `extra="forbid"` if such a job must wait.
     """
 
@@ -167,15 +167,14 @@ class Rules:
     retry_on: tuple[type[BaseException], ...] | None = None
     reject_on: tuple[type[BaseException], ...] = ()
     convert: bool = False
-    #: These are left out of the text, which is part of the released signature of `Task`.
-    strict: bool = field(default=False, repr=False)
-    at_most_once: bool = field(default=False, repr=False)
+    at_most_once: bool = False
 
     @staticmethod
-    def take(options: dict[str, Any], convert: bool = False, strict: bool = False) -> Rules:
+    def take(options: dict[str, Any], convert: bool = False) -> Rules:
         """Checks the `RunOptions` among the options, and removes them."""
         given = (options.pop(key, None) for key in RunOptions.__annotations__)
-        timeout, isolated, at_most_once, backoff, retry_on, reject_on, *flags = given
+        timeout, isolated, at_most_once, backoff, retry_on, reject_on, converts, strict = given
+        refuse_false(strict)
         if at_most_once and (backoff is not None or retry_on is not None):
             raise InvalidArgument("a task with at_most_once is never retried, so it can't have backoff or retry_on")
         if timeout is not None and not 0 < (timeout := values.seconds(timeout, "timeout")) < math.inf:
@@ -183,13 +182,8 @@ class Rules:
         backoff = None if backoff is None else _backoff(backoff)
         retried = None if retry_on is None else classes(retry_on, "retry_on")
         rejected = () if reject_on is None else classes(reject_on, "reject_on")
-        convert, strict = (usual if own is None else bool(own) for own, usual in zip(flags, (convert, strict), strict=True))
-        return Rules(timeout, bool(isolated), backoff, retried, rejected, convert, strict, bool(at_most_once))
-
-    @property
-    def max_run(self) -> float | None:
-        """The cluster's limit. The worker's comes first, since it knows the stack; the margin is for starting a process."""
-        return None if self.timeout is None or self.strict else min(1.05 * self.timeout + 15, _LONGEST_RUN)
+        convert = convert if converts is None else bool(converts)
+        return Rules(timeout, bool(isolated), backoff, retried, rejected, convert, bool(at_most_once))
 
     def delay(self, failures: int, error: BaseException) -> float | None:
         """After an error that had this many failures before it. None leaves it to the board."""
@@ -216,11 +210,10 @@ class Rules:
 
 
 DEFAULT = Rules()
-STRICT = Rules(strict=True)
 
 
 class StepOptions(TypedDict, total=False):
-    """The options of a strict task's `Context.step`. None is the same as omitting one.
+    """The options of `Context.step`. None is the same as omitting one.
 
     `attempts`: how often the function may fail before its error is recorded. Default: the job's `max_failures`, or 20.
     `backoff`: the delay after a failure, in which the job is suspended. Default: the task's, or else the board's.

@@ -78,9 +78,9 @@ class Step(Model):
     unhandled: bool = False
     #: It was recorded after its run was cancelled. It is there for `on_trash`, and the job's next run repeats it.
     late: bool = False
-    #: A strict job has begun another step after it got this error.
+    #: The job has begun another step after it got this error.
     handled: bool = False
-    #: How long its function ran, if a strict worker has recorded it.
+    #: How long its function ran, if its worker has recorded it.
     duration: float | None = field(default=None, metadata=_seconds("duration_ms"))
     #: It is the sleep after a failed attempt of this step, and `value` is the error.
     attempt_of: str | None = None
@@ -107,7 +107,7 @@ class Suspension(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class Hold(Model):
-    """Why a strict worker couldn't go on with a job, and how often in a row."""
+    """Why a worker couldn't go on with a job, and how often in a row."""
 
     reason: str
     since: datetime = field(metadata=_TIME)

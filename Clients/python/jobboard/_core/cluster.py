@@ -78,9 +78,6 @@ class Nodes:
         self.lack_history = False
         #: By the monotonic clock: until when calls wait for another call's first survey.
         self.surveyed_until = 0.0
-        #: Likewise: until when the cluster is taken to have an earlier format. Minus infinity once it has shown this one.
-        self.lack_format_3_until = 0.0
-        self.lack_format_4_until = 0.0
         #: Likewise: until when a proxy is taken to refuse exchanges; and whether one has ever been answered.
         self.lack_exchanges_until, self.has_exchanges = 0.0, False
         #: What the last claims have shown: that jobs are large, and how many more should wait without first trying an exchange.
@@ -168,8 +165,7 @@ class Nodes:
 class Cluster:
     """What a client's calls share."""
 
-    #: What its claims promise, if they are a worker's. 2: it knows races and versions, and reports the end of a cancelled run.
-    #: 3: it also knows the rules of strict apps.
+    #: What its claims promise, if they are a worker's.
     steps_version = 0
 
     def __init__(

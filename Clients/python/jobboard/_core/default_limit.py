@@ -5,8 +5,7 @@ from __future__ import annotations
 from jobboard.models import Job
 
 KEY = "max_failures_is_default"
-#: The encoder writes no spaces, so this can be cut from a request without touching the user's values.
-_MARK = b', "%s":true' % KEY.encode()
+_MARK = b',"%s":true' % KEY.encode()
 
 
 class _Default(int):
@@ -22,10 +21,6 @@ def is_default(limit: object) -> bool:
 
 def marked(job: bytes) -> bytes:
     return b"%s%s}" % (job[:-1], _MARK)
-
-
-def unmarked(body: bytes) -> bytes:
-    return body.replace(_MARK, b"")
 
 
 def counted_failures(job: Job, *, has_progressed: bool = False) -> int:

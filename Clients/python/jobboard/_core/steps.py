@@ -38,7 +38,7 @@ class NewStep:
     #: Of a child. Without a board, it is posted to its parent's.
     _is_child = False
     _board: str | None = None
-    #: Of a strict run's wait: the steps whose errors the task had got before it asked for this one.
+    #: Of a worker's wait: the steps whose errors the task had got before it asked for this one.
     _handled: Sequence[str] = ()
 
     def __init__(self, name: str, value: Any = None) -> None:

@@ -23,8 +23,8 @@ Duration = float | timedelta | str
 #: An aware datetime, or text like "2027-01-05T09:00:00Z".
 Time = datetime | str
 
-#: Of details, results and steps; and of the first two before format 4.
-JSON_BYTES, OLD_JSON_BYTES = 1 << 20, 256 << 10
+#: Of details, results and steps.
+JSON_BYTES = 1 << 20
 CHECKPOINT_BYTES = 64 << 10
 FAILURE_BYTES = 16 << 10
 _BOARD = re.compile(r"[A-Za-z0-9._-]{1,128}")
@@ -115,11 +115,6 @@ def new_uuid() -> str:
     """A random one, without the cost of a `UUID`."""
     text = os.urandom(16).hex()
     return f"{text[:8]}-{text[8:12]}-4{text[13:16]}-{'89ab'[int(text[16], 16) & 3]}{text[17:20]}-{text[20:]}"
-
-
-def marked_uuid(uuid: str) -> str:
-    """It ends with its own first digits, which says that its job was posted without a task."""
-    return uuid[:-6] + uuid[:6]
 
 
 def uuid_text(value: str | UUID) -> str:

@@ -27,20 +27,17 @@ from jobboard.errors import (
 from jobboard.models import Claim, Job, Step
 
 _SIGNAL_BYTES = 64 << 10
-_IS_STRICT = "_is_strict"
+#: With this, a worker promises to record its steps' attempts and errors.
+STEPS_VERSION = 3
 
 
-def mark_strict(job: Job) -> None:
-    """For the job of a strict run. Every record that is made with it then says so."""
-    vars(job)[_IS_STRICT] = True
+def _records_errors(claim: Claim | Job) -> bool:
+    """Whether a worker holds the claim. A program that records steps by hand makes no such promise."""
+    return isinstance(claim, Job) and (claim.steps_version or 0) >= STEPS_VERSION
 
 
-def is_strict(claim: Claim | Job) -> bool:
-    return _IS_STRICT in vars(claim)
-
-
-def _strict_fields(claim: Claim | Job, steps: Iterable[NewStep] = ()) -> dict[str, Any]:
-    if not is_strict(claim):
+def _error_fields(claim: Claim | Job, steps: Iterable[NewStep] = ()) -> dict[str, Any]:
+    if not _records_errors(claim):
         return {}
     handled = list(dict.fromkeys(name for step in steps for name in step._handled))
     return {"strict": True, "handled": handled[:MAX_AT_ONCE] or None}
@@ -68,7 +65,7 @@ class Suspend(Ending):
         # It refuses what is no claim, before that is asked for its board.
         credential(claim)
         fields = {"child_board": child_board(self._steps, claim.board), "suspend": {"all" if needs_all else "any": self._names}}
-        super().__init__(claim, "record", fields | _strict_fields(claim, self._steps), _encoded(self._steps))
+        super().__init__(claim, "record", fields | _error_fields(claim, self._steps), _encoded(self._steps))
 
     def _is_refused_by(self, error: JobboardError) -> bool:
         if self._is_postponed_by(error) or is_compensating(error) or (self._children and isinstance(error, NotFound)):
@@ -104,7 +101,7 @@ class Continue(Ending):
     _fits_finish = False
 
     def __init__(self, claim: Job, details: bytes | None, unread: list[str]) -> None:
-        fields = {"unread": unread[:MAX_AT_ONCE] or None} | _strict_fields(claim)
+        fields = {"unread": unread[:MAX_AT_ONCE] or None} | _error_fields(claim)
         super().__init__(claim, "continue", fields, {"details": details})
 
     def _is_refused_by(self, error: JobboardError) -> bool:
@@ -114,18 +111,8 @@ class Continue(Ending):
         return isinstance(error, ReadOnly | QuotaExceeded)
 
 
-class HoldJob(Ending):
-    """Ends a strict run's claim without a failure. The job is offered again with a backoff."""
-
-    _fits_finish = False
-
-    def __init__(self, claim: Claim | Job, reason: str) -> None:
-        self.reason = reason
-        super().__init__(claim, "record", {"strict": True, "hold": values.failure_text(reason)}, {})
-
-
 def _record(cluster: Cluster, claim: Claim | Job, steps: list[NewStep], *, wants_job: bool, **more: Any) -> Call[Any]:
-    fields = {**credential(claim), "child_board": child_board(steps, claim.board), **_strict_fields(claim, steps), **more}
+    fields = {**credential(claim), "child_board": child_board(steps, claim.board), **_error_fields(claim, steps), **more}
     request = Request("POST", f"{jobs.path(cluster, claim)}/record", fields, _encoded(steps))
     members = {"action": "record", **jobs.identity(cluster, claim), **fields, "return": "job" if wants_job else None}
     return exchange.send(cluster, request, values.encode_object(members, request.encoded), is_fenced=True)
@@ -172,10 +159,9 @@ def record_each(cluster: Cluster, steps: list[tuple[Job, NewStep]]) -> Call[list
     """Tries one exchange for results of several jobs. Says which are recorded; `record` tells why the others are not."""
     if not exchange.is_available(cluster):
         return [False] * len(steps)
-    text = b'{"action":"record","board":"%s","uuid":"%s","fence":%d,"who":%s,"steps":[%s]%s}'
-    mark = b"", b',"strict":true'
+    text = b'{"action":"record","board":"%s","uuid":"%s","fence":%d,"who":%s,"steps":[%s],"strict":true}'
     items = [
-        text % (job.board.encode(), job.uuid.encode(), job.fence or 0, values.encode(job.owner), step._item, mark[is_strict(job)])
+        text % (job.board.encode(), job.uuid.encode(), job.fence or 0, values.encode(job.owner), step._item)
         for job, step in steps
     ]
     outcomes = yield from exchange.Operations(items, claim=None, is_fenced=True).perform(cluster, time.monotonic())

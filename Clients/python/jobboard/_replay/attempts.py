@@ -1,4 +1,4 @@
-"""The failed attempts of a strict job's steps. Each is recorded as the sleep until the next attempt."""
+"""The failed attempts of a job's steps. Each is recorded as the sleep until the next attempt."""
 
 from __future__ import annotations
 

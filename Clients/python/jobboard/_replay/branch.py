@@ -13,7 +13,7 @@ def digest_after(step: str) -> str:
 
 
 class Branch:
-    __slots__ = ("failed", "is_coroutine", "is_handler", "is_one_branch", "previous")
+    __slots__ = ("is_coroutine", "is_handler", "is_one_branch", "previous")
 
     def __init__(self, *, is_coroutine: bool, is_handler: bool, is_one_branch: bool) -> None:
         self.is_coroutine = is_coroutine
@@ -23,12 +23,6 @@ class Branch:
         self.is_one_branch = is_one_branch
         #: The last step that the branch has asked for.
         self.previous: str | None = None
-        #: Its last step with a function, if that has raised an error which was not recorded.
-        self.failed: str | None = None
-
-    @property
-    def is_after_failure(self) -> bool:
-        return self.failed is not None and self.failed == self.previous
 
     @property
     def digest(self) -> str | None:

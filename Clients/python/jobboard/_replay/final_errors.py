@@ -11,6 +11,7 @@ from jobboard._core.requests import is_proxy_limit
 #: The attributes that mark such an error, and name the steps that it comes from.
 FINAL = "_jobboard_is_final"
 _STEPS = "_jobboard_steps"
+_REFUSAL = "_jobboard_is_refusal"
 
 
 def final(error: Exception) -> Exception:
@@ -24,17 +25,30 @@ def of_steps(error: Exception, names: list[str]) -> Exception:
     return final(error)
 
 
-def steps_behind(error: BaseException) -> list[str]:
-    """The recorded steps behind the error, its group's members and their causes. What was merely being handled doesn't count."""
-    names: dict[str, None] = {}
+def refusal(error: Exception) -> Exception:
+    """Marks the error for a request that only other code can avoid. If it ends a job that has steps, the job is held."""
+    setattr(error, _REFUSAL, True)
+    return error
+
+
+def is_refusal(error: BaseException) -> bool:
+    # A cause is the user's, and its `__getattr__` may do anything.
+    return _REFUSAL in vars(error)
+
+
+def with_causes(error: BaseException) -> Iterator[BaseException]:
+    """The error, its group's members and their causes. What was merely being handled doesn't count."""
     found = [error]
     for each in found:
         for member in with_members(each):
-            # A cause is the user's, and its `__getattr__` may do anything.
-            names |= dict.fromkeys(vars(member).get(_STEPS, ()))
+            yield member
             if member.__cause__ is not None and not any(member.__cause__ is other for other in found):
                 found.append(member.__cause__)
-    return list(names)
+
+
+def steps_behind(error: BaseException) -> list[str]:
+    """The recorded steps that the error comes from."""
+    return list(dict.fromkeys(name for each in with_causes(error) for name in vars(each).get(_STEPS, ())))
 
 
 class FinalErrors(set[str]):
@@ -53,14 +67,6 @@ class FinalErrors(set[str]):
         except kinds as error:
             self.mark(error)
             raise
-
-
-def handled_steps(error: BaseException) -> list[str]:
-    """The recorded steps whose errors were being handled when this error was raised."""
-    chain = [error]
-    while (earlier := chain[-1].__context__) is not None and not any(earlier is each for each in chain):
-        chain.append(earlier)
-    return [name for each in chain[1:] for name in steps_behind(each)]
 
 
 def summary(error: BaseException) -> str:

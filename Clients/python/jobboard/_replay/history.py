@@ -12,12 +12,14 @@ from datetime import datetime
 from typing import Any
 
 from jobboard._core import values
-from jobboard._core.steps import NewStep, is_name
+from jobboard._core.steps import NewStep, checked_name
+from jobboard._replay.final_errors import refusal
 from jobboard._replay.order import Order
 from jobboard._replay.room import Room
+from jobboard.errors import InvalidArgument
 from jobboard.models import Job, Step
 
-#: The sections of a checkpoint that hold steps by name: their results, their kept errors, and that a result is missing.
+#: The sections of a checkpoint in which workers up to 0.6.0 have stored steps: results, errors, and that a result is missing.
 STEPS = "$steps"
 ERRORS = "$errors"
 UNSTORED = "$unstored"
@@ -25,6 +27,8 @@ UNSTORED = "$unstored"
 INTERNAL = re.compile(r"\$(version:|schema:|attempt:|refused outcome|retry#|retry\Z)")
 #: Swift and scripts record such a step before they call a list of children in parts.
 _PARTS = "$retry#parts:"
+#: Says that a job's earlier runs didn't record their errors. The cluster forgets that at the first hold, attempt or error.
+MARK = "$retry#unrecorded-errors"
 
 
 @dataclass(slots=True, eq=False)
@@ -41,6 +45,35 @@ class NewWait:
     #: By this machine's clock.
     deadline: float = math.inf
     step: NewStep = field(init=False)
+
+
+def has_steps(job: Job) -> bool:
+    """Whether the task has begun a step or wait in an earlier run."""
+    if any(step.attempt_of or not INTERNAL.match(step.name) for step in job.steps):
+        return True
+    if not (isinstance(stored := job.checkpoint, dict) and isinstance(stored.get(STEPS), dict)):
+        return False
+    return any(not INTERNAL.match(name) for section in (STEPS, ERRORS, UNSTORED) for name in stored.get(section, ()))
+
+
+def has_unrecorded_errors(job: Job) -> bool:
+    """Whether a worker that didn't record its steps' errors has run the job."""
+    return _has_mark(job) or lacks_mark(job)
+
+
+def lacks_mark(job: Job) -> bool:
+    return job.strict is None and has_steps(job) and not _has_mark(job)
+
+
+def _has_mark(job: Job) -> bool:
+    return any(step.name == MARK for step in job.steps)
+
+
+def step_name(name: str, what: str = "a step's name") -> str:
+    try:
+        return checked_name(name, what)
+    except InvalidArgument as error:
+        raise refusal(error) from None
 
 
 def _local_step(name: str, kind: str, state: str, value: Any = None, signal: str | None = None) -> Step:
@@ -60,9 +93,8 @@ def value_of(step: Step) -> Any:
 class History:
     def __init__(self, job: Job, checkpoint: Mapping[str, Any]) -> None:
         self.job = job
-        self.is_format_5 = (job.steps_version or 0) >= 2
-        #: It has the results that can't be steps of their own, as before format 4. The caller replaces it after each write.
-        self.checkpoint = checkpoint
+        self.has_unrecorded_errors = has_unrecorded_errors(job)
+        self._checkpoint = checkpoint
         self._unstored = checkpoint.get(UNSTORED, ())
         #: The steps that the cluster has. A reopened one must be recorded again.
         self.steps = {step.name: step for step in job.steps if step.state != "reopened"}
@@ -74,18 +106,18 @@ class History:
         self.received: set[str] = set()
         #: The new waits for signals. Another thread may send one while the run ends.
         self.planned: list[str] = []
-        #: The steps of each call or race whose failure the task has been given.
-        self.failed_waits: list[list[str]] = []
         #: The waits that this run has sent before its end.
         self.sent: dict[str, NewWait] = {}
         #: The steps whose errors the task has been given, and that the cluster doesn't know as handled.
         self.raised: dict[str, None] = {}
-        #: The sleeps after failed attempts and the marks of split lists, which the task never asks for.
+        #: The sleeps after failed attempts and the marks, which the task never asks for.
         self.hidden = {step.name for step in job.steps if step.attempt_of or step.name.startswith(_PARTS)}
+        if self.has_unrecorded_errors:
+            self.hidden.add(MARK)
 
     def claimed_steps(self) -> list[Step]:
         """The steps that earlier runs have recorded, oldest first."""
-        members = self.checkpoint
+        members = self._checkpoint
         steps = (step for step in self.job.steps if step.name not in self.hidden)
         return [*filter(None, map(self.find, [*members[STEPS], *members.get(ERRORS, ())])), *steps]
 
@@ -112,32 +144,21 @@ class History:
         began, offset, last = self._last_begun
         return (began, offset) > (step.ended_on, self._offsets[step.name]) and not (step.race and step.race == last.race)
 
-    def has_later(self, step: Step, names: Iterable[str]) -> bool:
-        """Whether one of these steps was settled after that one."""
-        places = self.order.places
-        return any(places.get(name, -1) > places.get(step.name, math.inf) for name in names)
-
-    def find(self, name: str, *, with_errors: bool = True) -> Step | None:
+    def find(self, name: str) -> Step | None:
         """The step that a run must not repeat."""
         step = self.steps.get(name)
         if step is not None and (step.state == "done" or step.kind != "value"):
             return step
-        members = self.checkpoint
+        members = self._checkpoint
         if name in members[STEPS]:
             return _local_step(name, "value", "done", members[STEPS][name])
-        if with_errors and name in members.get(ERRORS, ()):
+        if name in members.get(ERRORS, ()):
             return _local_step(name, "value", "failed", members[ERRORS][name])
-        return step if with_errors and step is not None and step.state == "failed" else None
-
-    def has_own_place(self, name: str) -> bool:
-        """Any other result goes into the checkpoint, which takes every name, also one that an error has used."""
-        return name not in self.steps and is_name(name)
+        return step if step is not None and step.state == "failed" else None
 
     def is_unstored(self, name: str) -> bool:
-        """Whether an earlier run has done the step, but couldn't store its result."""
-        step = self.steps.get(name)
-        # This run's own marks have no time. It may try such a step again.
-        return (step is not None and step.state == "unstored" and step.ended_on is not None) or name in self._unstored
+        """Whether the step has been done, but its result couldn't be stored."""
+        return (name in self.steps and self.steps[name].state == "unstored") or name in self._unstored
 
     def how_to_repeat(self, name: str) -> str:
         """For a step whose result couldn't be stored. `--from-step` doesn't find the marks in a checkpoint."""
@@ -157,14 +178,14 @@ class History:
             self.room.fill(new.name, len(new._value))
         order = self.order
         # Shared requests are sent one at a time. Any other step may have been settled before or after this one.
-        if self.is_format_5 and (order.pending or order.unplaced) and new.name not in order.places:
+        if (order.pending or order.unplaced) and new.name not in order.places:
             order.unplaced.add(new.name)
-        elif self.is_format_5:
+        else:
             order.place(new.name)
 
     def doubt_place(self, name: str) -> None:
         """Before a step is sent in a request of its own."""
-        if self.is_format_5 and name not in self.order.places:
+        if name not in self.order.places:
             self.order.unplaced.add(name)
 
     def has_signal_for(self, waits: list[NewWait]) -> bool:
@@ -197,8 +218,6 @@ class History:
             self.room.take_from_inbox(signal)
             self.doubt_place(wait.name)
             self._settle(_local_step(wait.name, "signal", "done", signal.value, signal.name), is_race)
-            if not self.is_format_5:
-                self.order.place(wait.name)
             self.order.pending.discard(wait.name)
             if is_race or not waits:
                 return

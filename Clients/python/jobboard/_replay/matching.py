@@ -19,18 +19,18 @@ from jobboard._core import digests
 from jobboard._core.posts import NewJob
 from jobboard._replay.branch import Asking, Branch, digest_after
 from jobboard._replay.history import History
-from jobboard._replay.mismatches import Shape, described, has_changed, winner_of
+from jobboard._replay.mismatches import Shape, described, has_changed, mismatch, winner_of
 from jobboard._replay.notice import Notice
 from jobboard.errors import InvalidArgument
 from jobboard.models import Step
 
 _NUMBERED = re.compile(r"(.+)#([2-9]|[1-9][0-9]+)")
 _MILLISECOND = timedelta(milliseconds=1)
-#: A loop's "ask" has received the signal "old", and the code now waits for "new". This is the digest of the loop's later waits.
-#: Without it, the next run's first round would take "ask#2", whose signal fits.
-AFTER_RENAMING = digest_after("$renamed")
-#: The digest of a thread's first wait. Without it, the handler could take that step for a wait of its own with a renamed signal.
-NEW_THREAD = digest_after("$thread")
+#: Workers up to 0.6.0 let a loop's "ask" keep the signal "old" after the code had changed to "new". Its later waits have this
+#: digest. Without it, the loop's first round would take "ask#2", whose signal fits.
+_AFTER_RENAMING = digest_after("$renamed")
+#: They gave this one to a thread's first wait, which follows no step.
+_NEW_THREAD = digest_after("$thread")
 
 
 class Want(NamedTuple):
@@ -130,17 +130,12 @@ class _Series:
 class Matching:
     """For one run. It adds its warnings to `notices`."""
 
-    def __init__(self, history: History, notices: list[Notice], asked: Mapping[str, Branch], is_strict: bool) -> None:
+    def __init__(self, history: History, notices: list[Notice]) -> None:
         self._history = history
-        self._asked = asked
         self._job = history.job
-        self._is_strict = is_strict
         self._notices = notices
-        self._is_format_5 = history.is_format_5
         self._series: dict[str, _Series] = {}
-        self._warned: set[str] = set()
-        #: The names of the waits that the job has passed with another signal.
-        self.renamed: set[str] = set()
+        self._has_warned = False
 
     @functools.cached_property
     def steps(self) -> dict[str, Step]:
@@ -152,7 +147,7 @@ class Matching:
         found: dict[str, list[_Recorded]] = defaultdict(list)
         for step in self._job.steps:
             name = step.name
-            digest = None if step.digest == NEW_THREAD else step.digest
+            digest = None if step.digest == _NEW_THREAD else step.digest
             if step.race and name.endswith("[0]"):
                 race = list(members(self.steps, name := name[:-3]))
                 wants = [Want("race", tuple(map(member_key, race)))]
@@ -191,35 +186,32 @@ class Matching:
         # A number without a step is from a wait that an earlier run has left before it was recorded.
         keeps_gap = series.position not in series.recorded and (branch.is_coroutine or not asking.has_company)
         alike = [] if keeps_gap else series.alike(want)
-        # Before format 5, waits have no digests.
-        has_own = bool(alike) and alike[0].digest != AFTER_RENAMING and self._is_format_5
-        is_alone = not (has_own or asking.has_company)
         if alike and self._has_other_members(series.recorded.get(series.position), want, asking, alike[0]):
             return series.position
-        if self._is_strict and not alike and (other := series.misfit(want)) is not None:
+        if not alike and (other := series.misfit(want)) is not None:
             if asking.has_company and asking.may_defer:
                 return None
             recorded = described("race", None) if other.race else described(other.kind, other.signal)
             raise has_changed(other.name, recorded, described(want.kind, str(want.key) if want.kind == "signal" else None))
-        if is_alone and self._is_passed(series.recorded.get(series.position), want, branch, has_alike=bool(alike)):
-            self.renamed.add(name)
-            problem = f"the wait {name!r} is now for the signal {want.key!r}, but the job has passed it with another"
-            self._warn("renamed", name, f"{problem}, and keeps that outcome")
+        is_renamed = bool(alike) and alike[0].digest == _AFTER_RENAMING and not asking.has_company
+        if is_renamed and self._is_passed(series.recorded.get(series.position), want):
             return series.position
         number = alike[0].number if alike else series.next_for(want, skips_kinds=asking.has_company)
         found = series.recorded.get(number)
         is_foreign = found is not None and found.digest is not None
         # Coroutines get their steps in the recorded order, so they ask in the same order in each run.
-        is_ordered = branch.is_coroutine and self._is_format_5
+        is_ordered = branch.is_coroutine
         if found is not None and asking.may_defer and not is_ordered and (is_foreign or (asking.has_company and not alike)):
             return None
         if asking.has_company and (is_foreign or not is_ordered):
             overlap = len(alike) == 2 and (alike[0].step.ended_on is None or alike[1].step.started_on < alike[0].step.ended_on)
             if overlap or series.guessed.get(want, branch) is not branch:
                 problem = f"the wait {name!r} is ambiguous: concurrent branches use it alike, and may get each other's"
-                if self._is_strict:
-                    raise InvalidArgument(f"{problem}; give each branch its own name")
-                self._warn("ambiguous", name, f"{problem}; give each branch its own name")
+                problem += "; give each branch its own name"
+                if not self._history.has_unrecorded_errors:
+                    raise InvalidArgument(problem)
+                restore = self._history.restore_command(series.recorded[min(series.recorded)].step.name)
+                raise mismatch(f"{problem}, cancel the job and run: {restore}")
             if found is not None:
                 series.guessed[want] = branch
         return number
@@ -232,30 +224,24 @@ class Matching:
             return False
         old, new = (_shape(each) for each in (race.wants[0], want))
         winner = winner_of(list(members(self.steps, race.step.name[:-3])))
-        if old == new or winner is None or not self._history.is_passed(winner):
-            return False
-        return self._is_strict or ((winner.kind, winner.signal) in new and not self.has_skipped(winner, asking.branch))
+        return old != new and winner is not None and self._history.is_passed(winner)
 
-    def has_skipped(self, winner: Step, branch: Branch) -> bool:
-        """Without `strict`, unchanged code goes past a race that was part of handling an error which no longer occurs."""
-        own = (name for name, each in self._asked.items() if each is branch)
-        return not self._is_strict and self._history.has_later(winner, own)
-
-    def _is_passed(self, wait: _Recorded | None, want: Want, branch: Branch, *, has_alike: bool) -> bool:
-        """Whether only the recorded wait's signal differs. If another wait fits, the job must also have gone on from this one."""
+    def _is_passed(self, wait: _Recorded | None, want: Want) -> bool:
+        """Whether only the recorded wait's signal differs, and the job has gone on from it."""
         if wait is None or wait.fits(want) or not want.kind == wait.wants[0].kind == "signal":
             return False
         # With another digest the wait is from elsewhere in the code, as from the handler of an error that no longer occurs.
-        own = branch.digest if branch.is_after_failure else None
-        if wait.step.state not in ("done", "timed_out") or wait.step.digest not in (None, AFTER_RENAMING, own):
+        if wait.step.state not in ("done", "timed_out") or wait.step.digest not in (None, _AFTER_RENAMING):
             return False
         later = itertools.takewhile(lambda step: step is not wait.step, reversed(self._job.steps))
-        return not has_alike or any(step.started_on >= (wait.step.ended_on or step.started_on) for step in later)
+        return any(step.started_on >= (wait.step.ended_on or step.started_on) for step in later)
 
     def check_child(self, name: str, job: NewJob, step: Step | None) -> None:
-        if step is not None and step.kind == "child" and not _is_of(job, step):
+        if step is not None and step.kind == "child" and not (self._has_warned or _is_of(job, step)):
+            self._has_warned = True
             problem = f"a child of {name!r} matches no recorded child, and gets the result of {step.name!r} all the same"
-            self._warn("other_child", "", f"{problem}; compute its details in a step, so that every run has the same")
+            advice = "compute its details in a step, so that every run has the same"
+            self._notices.append(Notice("other_child", "%s %s: %s", f"{problem}; {advice}"))
 
     def names_of_children(self, name: str, jobs: list[NewJob]) -> list[str]:
         names = [f"{name}[{index}]" for index in range(len(jobs))]
@@ -277,9 +263,3 @@ class Matching:
             if (recorded := self.steps.get(names[index])) is not None and recorded.state != "reopened":
                 self.check_child(name, jobs[index], recorded)
         return names
-
-    def _warn(self, subject: str, name: str, text: str) -> None:
-        """Once for each name."""
-        if name not in self._warned:
-            self._warned.add(name)
-            self._notices.append(Notice(subject, "%s %s: %s", text))

@@ -1,4 +1,4 @@
-"""Code that doesn't fit a job's record. It holds a strict job, and some of it is an error in any other."""
+"""Code that doesn't fit a job's record, which holds the job."""
 
 from __future__ import annotations
 
@@ -26,10 +26,13 @@ _MEMBER = re.compile(r"(.+)\[(0|[1-9][0-9]*)\]")
 _REASON = "_jobboard_mismatch"
 
 
-def has_changed(name: str, recorded: str, now: str) -> InvalidArgument:
-    reason = f"the step {name!r} was recorded as {recorded}, but is now {now}"
-    setattr(error := InvalidArgument(f"{reason}; rename it"), _REASON, reason)
+def mismatch(reason: str) -> InvalidArgument:
+    setattr(error := InvalidArgument(reason), _REASON, reason)
     return error
+
+
+def has_changed(name: str, recorded: str, now: str) -> InvalidArgument:
+    return mismatch(f"the step {name!r} was recorded as {recorded}, but is now {now}")
 
 
 def reason_of(error: InvalidArgument) -> str | None:
@@ -55,7 +58,7 @@ def winner_of(race: Sequence[Step]) -> Step | None:
 
 
 class Mismatches:
-    """Those that only a strict run looks for. `asked`: the names of the steps that it has asked for."""
+    """Those that take a look at several steps. `asked`: the names of the steps that the run has asked for."""
 
     def __init__(self, history: History, asked: Container[str]) -> None:
         self._history = history

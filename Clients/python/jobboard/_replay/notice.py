@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 
 class Notice(NamedTuple):
-    #: renamed, ambiguous, other_child or older_code.
+    #: other_child or older_code.
     subject: str
     #: For the log, with places for the job's name, its uuid and `argument`.
     template: str

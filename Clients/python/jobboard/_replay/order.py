@@ -8,7 +8,7 @@ from jobboard.models import Step
 
 
 class Order:
-    """Steps that were settled before format 5 have no place in it. It only grows, so it can be read without a lock."""
+    """Steps that were stored before format 5 have no place in it. It only grows, so it can be read without a lock."""
 
     def __init__(self, steps: Sequence[Step]) -> None:
         numbered = sorted((step.order, step.name) for step in steps if step.order)

@@ -9,17 +9,18 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from jobboard._core import digests, formats
+from jobboard._core import digests
 from jobboard._core.posts import NewJob
 from jobboard._core.steps import MAX_AT_ONCE, checked_name
 from jobboard._members import Call, Member, Sleep, WaitFor
 from jobboard._replay.attempts import Attempts
 from jobboard._replay.branch import Asking, Branch
-from jobboard._replay.history import History, NewWait
-from jobboard._replay.matching import AFTER_RENAMING, NEW_THREAD, Matching, Want, members, moved_children
-from jobboard._replay.mismatches import Mismatches, check_kind, shape_of, winner_of
+from jobboard._replay.history import History, NewWait, step_name
+from jobboard._replay.matching import Matching, Want, members, moved_children
+from jobboard._replay.mismatches import Mismatches, check_kind
 from jobboard._replay.notice import Notice
 from jobboard._replay.sent_defaults import SentDefaults
+from jobboard._replay.unrecorded_errors import Gate, LaterSteps
 from jobboard._replay.versions import Versions
 from jobboard._replay.wait import Race, Wait, used_twice
 from jobboard.errors import InvalidArgument, TooLarge
@@ -42,7 +43,7 @@ class Replay:
     #: A check has stopped a branch at a new step, so it can't tell which waits that one would ask for.
     is_cut_short = False
 
-    def __init__(self, job: Job, checkpoint: Mapping[str, Any], *, is_strict: bool = False) -> None:
+    def __init__(self, job: Job, checkpoint: Mapping[str, Any]) -> None:
         self.history = History(job, checkpoint)
         self.attempts = Attempts(self.history)
         self.notices: list[Notice] = []
@@ -51,46 +52,57 @@ class Replay:
         #: The names that no step with a function can have. One that fails frees its name.
         self._taken: set[str] = set()
         self.versions = Versions(self.history, self.asked, self.notices)
-        self._matching = Matching(self.history, self.notices, self.asked, is_strict)
-        self._mismatches = Mismatches(self.history, self.asked) if is_strict and job.steps else None
         self._sent_defaults = SentDefaults(job.steps, self.asked)
+        self._matching = Matching(self.history, self.notices)
+        self._mismatches = Mismatches(self.history, self.asked) if job.steps else None
+        #: Only for a job with unrecorded errors.
+        self.later = LaterSteps(self.history, self.asked) if self.history.has_unrecorded_errors else None
         #: The waits that branches are blocked in, oldest first.
         self.blocking: dict[Wait, None] = {}
         #: The waits that the job is being suspended for.
         self.awaited: dict[Wait, None] = {}
 
-    def step(self, name: str, branch: Branch, keeps_errors: bool, is_nested: bool) -> Step | None:
+    def step(self, name: str, branch: Branch, is_nested: bool) -> Step | None:
         """Returns the step to replay, or None if its function must run. `end_step` follows both."""
         if name in self._taken or name in self.versions.names:
             raise used_twice(name)
-        recorded = self.history.find(name, with_errors=keeps_errors)
+        # A checkpoint may have a result under a name that no step can have.
+        if (recorded := self.history.find(name)) is None:
+            step_name(name)
         if recorded is None or recorded.kind != "value":
             self._check_kind(name, recorded, "value")
         self._taken.add(name)
         self.asked[name] = branch
         if not is_nested:
-            branch.previous = name
+            self._advance(branch, name)
         return recorded
+
+    def _advance(self, branch: Branch, name: str) -> None:
+        branch.previous = name
+        if self.later is not None:
+            self.later.note_asked(name, branch)
+
+    def gate(self, name: str) -> Wait | None:
+        """What a new step must wait for before its first attempt. If the run is suspended for it, the job is held."""
+        if self.later is None or self.attempts.count(name) or self.later.reason(name) is None:
+            return None
+        return Gate(self.history, self.later, name)
 
     def _check_kind(self, name: str, recorded: Step | None, kind: str) -> None:
         check_kind(recorded, kind)
         if recorded is None and self._mismatches is not None:
             self._mismatches.check_single(name, kind)
 
-    def admit_result(self, name: str, is_own: bool, is_checkpoint_full: bool) -> None:
-        """Raises what would keep a new result from being stored. `is_own`: it will be a step, and not in the checkpoint."""
-        if self.history.is_unstored(name) or is_checkpoint_full:
+    def admit_result(self, name: str) -> None:
+        """Raises what would keep a new result from being stored."""
+        if self.history.is_unstored(name):
             problem = "an earlier run may have done it, but couldn't store its result"
             raise TooLarge(f"the step {name!r} was not started: {problem}; {self.history.how_to_repeat(name)}")
-        if is_own:
-            self.history.room.reserve(name)
+        self.history.room.reserve(name)
 
-    def end_step(self, name: str, branch: Branch, keeps_errors: bool, is_nested: bool) -> bool:
+    def end_step(self, name: str) -> bool:
         """Returns whether the step has failed, so that nothing was recorded."""
-        has_failed = self.history.find(name, with_errors=keeps_errors) is None
-        if not is_nested:
-            branch.failed = name if has_failed else None
-        if has_failed:
+        if has_failed := self.history.find(name) is None:
             self._taken.discard(name)
             self.history.room.release(name)
         return has_failed
@@ -104,16 +116,14 @@ class Replay:
         return self._single(asking, name, Want("sleep", end), None)
 
     def signal(self, asking: Asking, name: str, signal: str | None) -> Wait | None:
-        signal = checked_name(name) if signal is None else checked_name(signal, "a signal's name")
+        signal = step_name(name) if signal is None else checked_name(signal, "a signal's name")
         return self._single(asking, name, Want("signal", signal), signal)
 
     def _single(self, asking: Asking, name: str, want: Want, signal: str | None) -> Wait | None:
-        if (numbered := self._matching.name_of_wait(checked_name(name), want, asking)) is None:
+        if (numbered := self._matching.name_of_wait(step_name(name), want, asking)) is None:
             return None
         history = self.history
-        digest = AFTER_RENAMING if name in self._matching.renamed and history.is_format_5 else self._digest(asking)
-        if want.kind == "signal" and history.is_format_5 and not (asking.branch.is_handler or asking.branch.is_coroutine):
-            digest = digest or NEW_THREAD
+        digest = _digest(asking)
         self._take([numbered], asking)
         self._check_kind(numbered, recorded := history.find(numbered), want.kind)
         return Wait(history, want.kind, [numbered], [NewWait(numbered, want.kind, 0, digest, signal)] if recorded is None else [])
@@ -125,34 +135,29 @@ class Replay:
         self._take([name], asking)
         self._check_kind(name, recorded := self.history.find(name), "child")
         self._matching.check_child(name, job, recorded)
-        return Wait(self.history, "child", [name], [self._new_child(name, 0, job)] if recorded is None else [])
+        return Wait(self.history, "child", [name], [_new_child(name, 0, job)] if recorded is None else [])
 
     def children(self, asking: Asking, name: str, jobs: list[NewJob]) -> Wait:
-        jobs = self._sent_defaults.as_recorded(checked_name(name), jobs)
+        jobs = self._sent_defaults.as_recorded(step_name(name), jobs)
         if self._mismatches is not None:
-            self._mismatches.check_children(checked_name(name), jobs)
-        names = self._matching.names_of_children(checked_name(name), jobs)
+            self._mismatches.check_children(step_name(name), jobs)
+        names = self._matching.names_of_children(step_name(name), jobs)
         self._take(names, asking)
         asking.branch.previous = name
         new = []
         for index, each in enumerate(names):
             check_kind(recorded := self.history.find(each), "child")
             if recorded is None:
-                new.append(self._new_child(each, index, jobs[index]))
+                new.append(_new_child(each, index, jobs[index]))
         return Wait(self.history, "child", names, new)
-
-    def _new_child(self, name: str, index: int, job: NewJob) -> NewWait:
-        return NewWait(name, "child", index, digests.of_child(job) if self.history.is_format_5 else None)
 
     def race(self, asking: Asking, name: str, waits: Sequence[Member]) -> Wait | None:
         history = self.history
-        waits = self._sent_defaults.race_as_recorded(checked_name(name), waits)
+        waits = self._sent_defaults.race_as_recorded(step_name(name), waits)
         keys = tuple(map(_member_key, waits))
         if not 0 < len(waits) <= MAX_AT_ONCE:
             raise InvalidArgument(f"first takes 1 to {MAX_AT_ONCE} waits")
-        if not history.is_format_5:
-            raise formats.unsupported("first needs", 5)
-        if (numbered := self._matching.name_of_wait(checked_name(name), Want("race", keys), asking)) is None:
+        if (numbered := self._matching.name_of_wait(step_name(name), Want("race", keys), asking)) is None:
             return None
         check_kind(history.find(numbered), "race")
         for step in (recorded := list(members(history.steps, numbered))):
@@ -161,9 +166,7 @@ class Replay:
         if self._mismatches is not None:
             self._mismatches.check_race(numbered, recorded or list(members(self._mismatches.steps, numbered)), asked)
         names = [f"{numbered}[{index}]" for index in range(len(recorded) or len(waits))]
-        digest = self._digest(asking)
-        winner = winner_of(recorded) if shape_of(recorded) != asked else None
-        is_skipped = winner is not None and self._matching.has_skipped(winner, asking.branch)
+        digest = _digest(asking)
         self._take(names, asking)
         moved = moved_children(recorded, keys)
         for step, wait in zip(recorded, waits, strict=False):
@@ -173,28 +176,20 @@ class Replay:
             NewWait(names[index], kind, index, keys[index][1] if kind == "child" else digest, signal)
             for index, (kind, signal) in enumerate(() if recorded else asked)
         ]
-        race = Race(history, names, new, asked, moved)
-        race.is_skipped = is_skipped
-        race.is_outdated = bool(recorded and race.pending) and shape_of(recorded) != asked
-        return race
+        return Race(history, names, new, asked, moved)
 
     def _take(self, names: list[str], asking: Asking) -> None:
         for name in names:
             if name in self.asked or name in self.versions.names:
                 raise used_twice(name)
-            self.asked[name if name in self.history.steps else checked_name(name)] = asking.branch
+            self.asked[name if name in self.history.steps else step_name(name)] = asking.branch
             self._taken.add(name)
-            asking.branch.previous = name
-
-    def _digest(self, asking: Asking) -> str | None:
-        """After a failure, the digest tells a version that the wait may be a pause between two tries."""
-        is_needed = asking.has_company or asking.branch.is_after_failure
-        return asking.branch.digest if is_needed and self.history.is_format_5 else None
+            self._advance(asking.branch, name)
 
     def admit(self, wait: Wait) -> bool:
         """Keeps room for the new steps. Returns whether to record them at once, since a signal has come with the claim."""
         wait.reserve()
-        return self.history.has_signal_for(wait.new) and self.unasked_wait() is None
+        return self.history.has_signal_for(wait.new) and self.unasked_wait() is None and self.doubt(wait) is None
 
     def block(self, wait: Wait) -> None:
         """A branch goes no further until this wait is over."""
@@ -207,7 +202,7 @@ class Replay:
         """The waits whose missing steps should be recorded now, since other branches keep the run going."""
         is_doubtful = self.unasked_wait() is not None
         waits = [wait for wait in self.blocking if not (wait.was_sent or (is_doubtful and _may_replace_wait(wait)))]
-        waits = [wait for wait in waits if self.growth(wait) is None]
+        waits = [wait for wait in waits if self.doubt(wait) is None]
         for wait in waits:
             wait.was_sent = True
         return waits
@@ -218,23 +213,28 @@ class Replay:
         return bool(self.awaited)
 
     def unasked_wait(self) -> Step | None:
-        """In a strict run: a wait for a signal that the job is in, and that no branch has come to."""
+        """A wait for a signal that the job is in, and that no branch has come to."""
         return None if self._mismatches is None or self.is_cut_short else self._mismatches.unasked_wait()
 
-    def growth(self, wait: Wait) -> str | None:
-        """In a strict run: why a call of several children seems to have grown. Its new ones must not be sent meanwhile."""
-        if self._mismatches is None or wait.kind != "child" or not (missing := wait.missing):
+    def doubt(self, wait: Wait) -> str | None:
+        """Why the wait's new steps must not be sent, or its gate be passed, unless other branches ask for their steps."""
+        if isinstance(wait, Gate):
+            name = wait.names[0]
+        elif missing := wait.missing:
+            name = missing[0].name
+        else:
             return None
-        return self._mismatches.growth(missing[0].name)
+        growth = self._mismatches.growth(name) if self._mismatches is not None and wait.kind == "child" else None
+        return growth or (None if self.later is None else self.later.reason(name))
 
     @property
     def is_in_doubt(self) -> bool:
         """Whether the job may be held unless another branch asks for its steps."""
-        return self.unasked_wait() is not None or any(map(self.growth, list(self.blocking)))
+        return self.unasked_wait() is not None or any(map(self.doubt, list(self.blocking)))
 
     def reason_to_hold(self) -> str | None:
         """Before `suspension`."""
-        if reason := next(filter(None, map(self.growth, self.awaited)), None):
+        if reason := next(filter(None, map(self.doubt, self.awaited)), None):
             return reason
         # The old wait would take the signal that the new one waits for, or the job would wait twice.
         new = next(filter(_may_replace_wait, self.awaited), None)
@@ -254,9 +254,15 @@ class Replay:
 
     def restart(self) -> list[str]:
         """For `continue_with`. Returns the waits whose signals go back to the inbox."""
-        if not self.history.is_format_5:
-            raise formats.unsupported("continue_with needs", 5)
         return self.history.unread()
+
+
+def _digest(asking: Asking) -> str | None:
+    return asking.branch.digest if asking.has_company else None
+
+
+def _new_child(name: str, index: int, job: NewJob) -> NewWait:
+    return NewWait(name, "child", index, digests.of_child(job))
 
 
 def _may_replace_wait(wait: Wait) -> bool:

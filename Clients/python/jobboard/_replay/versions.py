@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import functools
 
-from jobboard._core.steps import checked_name
 from jobboard._replay.branch import Branch, digest_after
-from jobboard._replay.history import History
+from jobboard._replay.history import History, step_name
 from jobboard._replay.mismatches import KINDS, has_changed
 from jobboard._replay.notice import Notice
 from jobboard._replay.wait import used_twice
@@ -35,7 +34,7 @@ class Versions:
 
     def ask(self, name: str) -> str:
         """Returns the name of the version's step."""
-        step = checked_name(PREFIX + checked_name(name, "a version's name"))
+        step = step_name(PREFIX + step_name(name, "a version's name"))
         if step in self._asked:
             raise used_twice(step)
         if (found := self._history.find(step)) is not None and not _is_answer(found):
@@ -73,7 +72,7 @@ class Versions:
                 is_earlier = is_behind or bool(reached and step.started_on and (step.started_on, step.order or 0) < reached)
                 if not (_is_answer(step) or (is_earlier and may_be_inside and step.state != "reopened")):
                     return True
-            # Nor for the pauses between the tries of a step, once that has succeeded.
+            # Nor for the pauses between the tries of a step whose errors weren't recorded, once that has succeeded.
             elif step.kind != "sleep" or step.digest is None or step.digest not in map(digest_after, later):
                 return True
         return False

@@ -20,8 +20,6 @@ class Wait:
 
     #: Its new steps have been sent while the claim goes on.
     was_sent = False
-    #: Of a race: the code has other members than those that the job waits for.
-    is_outdated = False
 
     def __init__(self, history: History, kind: str, names: list[str], new: list[NewWait]) -> None:
         """`new`: the steps that the job lacks."""
@@ -77,7 +75,6 @@ class Wait:
                 self._history.note_raised([step.name])
                 raise of_steps(TimeoutError(f"the signal {step.signal!r} has not come in time"), [step.name])
             if step.state == "failed":
-                self._history.failed_waits.append(self.names)
                 self._history.note_raised(failed := [each.name for each in steps if each.state == "failed"])
                 raise of_steps(_failure(step), failed)
             if step.kind == "signal":
@@ -87,9 +84,6 @@ class Wait:
 
 class Race(Wait):
     """A race is over when one of its steps is settled. `asked`: each member's kind and signal in this run's code."""
-
-    #: The recorded race is one that the run has gone past, and not an older form of this one.
-    is_skipped = False
 
     def __init__(self, history: History, names: list[str], new: list[NewWait], asked: Shape, moved: dict[str, int]) -> None:
         """`moved`: the indexes of the children that have changed places, by their steps' names."""
@@ -111,7 +105,7 @@ class Race(Wait):
         step = self._history.steps[self.deciding[0]]
         index = self._moved.get(step.name, self.names.index(step.name))
         if self._asked[index : index + 1] != [member := (step.kind, step.signal)]:
-            if self.is_skipped or member not in self._asked or not self._history.is_passed(step):
+            if member not in self._asked or not self._history.is_passed(step):
                 raise has_changed(step.name, f"{described(*member)} that has won its race", "something else")
             index = self._asked.index(member)
         return [index, *super().results()]

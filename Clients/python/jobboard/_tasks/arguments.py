@@ -8,11 +8,9 @@ from collections.abc import Callable
 from typing import Any
 
 from jobboard import _convert
-from jobboard._context import Reject, Retry
+from jobboard._context import Reject
 from jobboard._core.running import running
-from jobboard._core.workflows import is_strict
-from jobboard._guesses import plain_posts
-from jobboard._tasks.run_state import UNKNOWN_DELAY
+from jobboard._replay.history import has_steps
 from jobboard.errors import InvalidArgument
 from jobboard.models import Job
 
@@ -31,17 +29,19 @@ def by_name(
     return {name: args[index] if index < len(args) else kwargs[name] for index, name in enumerate(names)}
 
 
+def _hold(job: Job, problem: str) -> Any:
+    """A workflow that has begun waits for code that fits. A test may call a handler outside a run."""
+    if (context := running.get()) is not None and has_steps(job):
+        context._state.hold(problem)
+
+
 def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: dict[str, Any]) -> _convert.Arguments:
     converter.check()
     try:
         return converter.load(args, kwargs)
     except (InvalidArgument, TypeError) as error:
         problem = f"the details don't fit {job.name}: {error}"
-        if is_strict(job) and job.steps:
-            running.get()._state.hold(problem)
-        if not is_strict(job) and plain_posts.is_plain_post(job) and not converter.lacks_only_parameters(args, kwargs):
-            # The board's backoff could hold up the job's group for longer than all the delays would.
-            raise Retry(min(2**job.failures, UNKNOWN_DELAY), failure=True) from InvalidArgument(problem)
+        _hold(job, problem)
         # A task's post has checked the values by its own version of the code, and by default sets `max_failures`.
         may_fit = job.max_failures is not None or getattr(error, "details", {}).get(_convert.UNKNOWN)
         if may_fit and (context := running.get()) is not None:
@@ -57,12 +57,12 @@ def bind_details(
     details = job.details or {}
     if converter is None:
         # A decorator may supply arguments itself.
-        if job.steps and is_strict(job) and not hasattr(function, "__wrapped__"):
+        if has_steps(job) and not hasattr(function, "__wrapped__"):
             try:
                 signature.bind(**details)
             except TypeError as error:
                 problem = f"the details don't fit {job.name}: {error}"
-                return lambda: running.get()._state.hold(problem)
+                return lambda: _hold(job, problem) or function(**details)
         return functools.partial(function, **details)
 
     def call() -> Any:

@@ -1,4 +1,4 @@
-"""What a job's checkpoint holds: the task's own value, steps from before format 4, and an outcome that was refused for now."""
+"""What a job's checkpoint holds: the task's own value, steps of earlier releases, and an outcome that was refused for now."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ import threading
 from typing import Any
 
 from jobboard._client import Client
-from jobboard._core import claims, stored_outcomes, values
-from jobboard._replay.history import STEPS, UNSTORED
+from jobboard._core import claims, stored_outcomes
+from jobboard._replay.history import STEPS
 from jobboard._rules import warn_once
 from jobboard.models import Job
 
@@ -51,21 +51,12 @@ class Checkpoint:
         self._misfit = self.members.get(MISFIT)
         if self._misfit is not None:
             self.members = _without_misfit(self.members)
-        self._claimed = self.members
         # Each write replaces the whole checkpoint.
         self._lock = threading.Lock()
 
-    def _with(self, section: str, name: str | None, value: Any) -> dict[str, Any]:
-        return self.members | {section: value if name is None else self.members.get(section, {}) | {name: value}}
-
-    def is_too_full_for(self, name: str) -> bool:
-        """Whether an earlier run couldn't even have marked the step as unstored."""
-        return self.members is self._claimed and len(values.encode(self._with(UNSTORED, name, 1))) > values.CHECKPOINT_BYTES
-
-    def save(self, section: str, name: str | None, value: Any) -> None:
-        """`name`: a step's, or None for the whole section."""
+    def save(self, section: str, value: Any) -> None:
         with self._lock:
-            members = self._with(section, name, value)
+            members = self.members | {section: value}
             self._client._transport.run(claims.extend(self._client._cluster, self._job, checkpoint=_stored(members)))
             self.members = members
 
@@ -78,7 +69,7 @@ class Checkpoint:
         return 1
 
     def save_misfits(self) -> None:
-        self.save(MISFIT, None, {"count": self.misfits, "claims": self._job.claims})
+        self.save(MISFIT, {"count": self.misfits, "claims": self._job.claims})
 
     def hide_misfits(self) -> None:
         """Gives the task its job as it was before the delays."""

@@ -1,4 +1,4 @@
-"""The time limits of a strict run: one for each step's function, and the task's for each stretch of code between steps."""
+"""The time limits of a run: one for each step's function, and the task's for each stretch of code between steps."""
 
 from __future__ import annotations
 

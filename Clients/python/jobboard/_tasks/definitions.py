@@ -6,7 +6,6 @@ from collections.abc import Callable
 from typing import Any, Protocol
 
 from jobboard._core.calls import log
-from jobboard._guesses import definitions as guess
 from jobboard._rules import Rules
 from jobboard.errors import InvalidArgument
 
@@ -16,21 +15,14 @@ class _Task(Protocol):
     origin: str
     function: Callable[..., Any]
     _rules: Rules
-    _replaced: list[str]
 
 
 def redefine(earlier: _Task, later: _Task) -> None:
-    """Tests and reloads define a task again, so that is allowed. But no job may run another function than its own."""
+    """One function can be registered again, as for another board. But no job may run another function than its own."""
     if earlier.origin != later.origin:
         raise InvalidArgument(f"{later.origin} and {earlier.origin} are both named {later.name!r}; set name= on one")
-    if later._rules.strict and earlier.function is not later.function:
+    if earlier.function is not later.function:
         advice = "set name= on each, or to define it again, first delete it from app.tasks"
         raise InvalidArgument(f"{later.origin} has made two tasks named {later.name!r}; {advice}")
-    if not later._rules.strict and not guess.is_same_task(earlier.function, later.function):
-        problem = f"{later.origin} has made two tasks named {later.name!r}, and the second replaces the first; set name= on each"
-        earlier._replaced.append(problem)
-        log.warning("%s", problem)
-        return
-    later._replaced = earlier._replaced
     if earlier._rules != later._rules:
         log.warning("%s is registered again with other options, which now hold for all its jobs", later.name)

@@ -14,13 +14,14 @@ from jobboard._context import Retry
 from jobboard._core import calls, claims
 from jobboard._core.default_limit import counted_failures
 from jobboard._core.posts import NewJob
-from jobboard._replay.final_errors import FinalErrors
+from jobboard._replay.final_errors import FinalErrors, refusal
+from jobboard._replay.history import has_steps, has_unrecorded_errors
 from jobboard._rules import DEFAULT, warn_of_refusal
 from jobboard._tasks.checkpoint import Checkpoint
 from jobboard._tasks.deadlines import Deadline, Deadlines
 from jobboard._tasks.lazy import Lazy
 from jobboard._waits import Suspended
-from jobboard.errors import ClaimLost, JobboardError, ReadOnly
+from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, ReadOnly
 from jobboard.models import Job
 
 _P = ParamSpec("_P")
@@ -29,6 +30,7 @@ _T = TypeVar("_T")
 UNKNOWN_DELAY = 10
 #: How often in a row that happens, if only the job's values are unknown.
 _MAX_DELAYS = 360
+_POST_ADVICE = 'put it into run.step("name", ...), or add a follow-up with run.post(task, ...)'
 
 
 async def in_thread(function: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwargs) -> _T:
@@ -53,18 +55,25 @@ class RunState:
     is_stopping: Callable[[], bool] = staticmethod(lambda: False)
     #: It only replays, for the check of a deployment; and a write of the task has been refused.
     is_check = has_tried_write = False
-    #: A strict run's time limits, from its start; and the earliest, unless no step or timeout has set one.
-    deadlines: Deadlines
+    #: The earliest of `deadlines`, unless no step has set one.
     deadline: Deadline | None = None
-    #: For a strict run: the threads that were running at its start.
+    #: The threads that were running at its start.
     older_threads: Sequence[threading.Thread] = ()
-    #: Why a strict run is being unwound without a wait: its code doesn't fit, or its worker stops.
+    #: Why the run is being unwound without a wait: its code doesn't fit, or its worker stops.
     hold_reason: str | None = None
     is_leaving = False
     #: The cluster has refused a step, since the claim has ended. `is_lost` learns that later.
     has_met_loss = False
-    #: The task has posted or signalled outside a step.
-    has_posted = False
+    #: The task has asked for a step or wait.
+    _has_asked = False
+    #: What it has sent before that: a post or a signal.
+    _sent: str | None = None
+    #: The error for a step after that. It trashes the job even if the task catches it, since the step's work is not done.
+    fatal: Exception | None = None
+    #: The code that runs is no part of the task, and isn't repeated when the job is resumed.
+    is_outside_task = False
+    #: The last step whose error the task has got.
+    failed_step: str | None = None
     #: The worker has given up on this run.
     is_over = False
     has_timed_out = False
@@ -76,14 +85,12 @@ class RunState:
     tell_of_ending: Callable[[int], None] = staticmethod(lambda fence: None)
     #: How many of the task's calls are waiting for other jobs.
     waits = 0
-    #: The task has raised an exception, or a strict run's record has failed, so no further step starts.
+    #: The task has raised an exception, or a record has failed, so no further step starts.
     has_failed = False
     #: The task is being unwound, and the job will be suspended.
     is_suspending = False
     #: The task's coroutine has ended, one way or another.
     has_returned = False
-    #: The run has begun a new step.
-    has_recorded = False
     #: The run has recorded a step that counts as progress.
     has_progressed = False
     #: Why the job is left to another worker.
@@ -110,6 +117,18 @@ class RunState:
     @Lazy
     def checkpoint(self) -> Checkpoint:
         return Checkpoint(self.job, self.client)
+
+    @Lazy
+    def deadlines(self) -> Deadlines:
+        return Deadlines(self.rules.timeout, self.note_deadline)
+
+    @Lazy
+    def has_unrecorded_errors(self) -> bool:
+        return has_unrecorded_errors(self.job)
+
+    @property
+    def has_steps(self) -> bool:
+        return self.has_progressed or has_steps(self.job)
 
     @Lazy
     def threads(self) -> set[object]:
@@ -154,13 +173,38 @@ class RunState:
         self.deadline = deadline
 
     def hold(self, reason: str) -> NoReturn:
-        """Unwinds a strict run whose code doesn't fit its job."""
+        """Unwinds a run whose code doesn't fit its job."""
         self.hold_reason = self.hold_reason or reason
         self.is_suspending = True
         raise Suspended from None
 
+    def refuse(self, error: Exception) -> None:
+        """Before a `refusal` is raised. A job with unrecorded errors may have done that very thing, so its code gets no error."""
+        if self.has_unrecorded_errors:
+            self.hold(str(error))
+
+    def note_post(self, what: str) -> None:
+        """Before a post or a signal outside a step, which only a plain task may send."""
+        if self.is_outside_task:
+            return
+        if not (self._has_asked or self.has_steps):
+            self._sent = what
+            return
+        self.has_tried_write = True
+        error = refusal(InvalidArgument(f"every run of a workflow would repeat {what} outside a step; {_POST_ADVICE}"))
+        self.refuse(error)
+        raise self.finals.mark(error)
+
+    def note_request(self, name: object) -> None:
+        """Before a step or wait."""
+        self._has_asked = True
+        if self._sent is not None:
+            problem = f"the step {name!r} follows {self._sent} outside a step, which every run would repeat"
+            self.fatal = self.fatal or self.finals.mark(InvalidArgument(f"{problem}; {_POST_ADVICE}"))
+            raise self.fatal
+
     def check_stop(self) -> None:
-        """Before a strict run's new step. One that no other may follow goes on for as long as it can."""
+        """Before a new step. One that no other may follow goes on for as long as it can."""
         if not (self.is_suspending or self.has_failed) and self.is_stopping() and not self.rules.at_most_once:
             self.is_leaving = self.is_suspending = True
         if self.is_suspending:
@@ -168,9 +212,7 @@ class RunState:
 
     def begin(self) -> None:
         """Before the task is called. Makes the job what that should read."""
-        if self.rules.strict:
-            self.older_threads = threading.enumerate()
-            self.deadlines = Deadlines(self.rules.timeout, self.note_deadline)
+        self.older_threads = threading.enumerate()
         if self.job.checkpoint is not None:
             self.checkpoint.hide_misfits()
         if self.job.failures and self.job.max_failures_is_default:
@@ -184,11 +226,9 @@ class RunState:
             # A task may also subtract `overcome_failures`, which must not count twice.
             vars(self.job).update(max_failures=limit + self.job.failures - self.failures, overcome_failures=0)
 
-    def note_step(self, is_progress: bool) -> None:
-        self.has_recorded = True
-        if is_progress:
-            self.has_progressed = True
-            self._show_limit()
+    def note_progress(self) -> None:
+        self.has_progressed = True
+        self._show_limit()
 
     def insist(self, call: Callable[[], _T], *, needs_room: bool = True) -> _T:
         """Outlasts an outage for as long as the claim does; with `needs_room`, also a lack of memory or disk space."""
@@ -212,12 +252,6 @@ class RunState:
 
     def count_waits(self, change: int) -> None:
         self.waits += change
-
-    def refuse_record(self, problem: str) -> None:
-        """For a recorded result that doesn't fit its type."""
-        if self.rules.strict:
-            self.hold(problem)
-        self.leave_to_another(problem)
 
     def leave_to_another(self, problem: str) -> None:
         """During a deployment, another worker may have the code that the values were written for."""

@@ -41,6 +41,8 @@ class Work:
     is_urgent: bool
     #: No task has its name, and the worker could ask for those that have one.
     is_unknown: bool = False
+    #: Its cluster can't record attempts and holds.
+    is_unsupported: bool = False
     claimed: float = 0
     told_to_end: float = math.inf
     #: What to report, whatever the handler does from now on.

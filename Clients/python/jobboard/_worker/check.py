@@ -16,7 +16,7 @@ from jobboard._context import Retry
 from jobboard._core import running
 from jobboard._core.endings import Abandon, Ending
 from jobboard._core.steps import NewStep
-from jobboard._core.workflows import HoldJob
+from jobboard._core.workflows import STEPS_VERSION
 from jobboard._replay.final_errors import steps_behind, summary
 from jobboard._replay.history import INTERNAL, copied
 from jobboard._tasks.checkpoint import VALUE
@@ -24,6 +24,7 @@ from jobboard._tasks.run_state import RunState
 from jobboard._worker.logs import log
 from jobboard._worker.run import Run
 from jobboard._workflows.context import Context
+from jobboard._workflows.holds import HoldJob, reason_to_hold
 from jobboard._workflows.journal import Journal, new_step
 from jobboard.errors import InvalidArgument, NotFound
 from jobboard.models import Job
@@ -51,14 +52,10 @@ class _State(RunState):
 class _Journal(Journal):
     """Stands in for a cluster that accepts every record, and settles nothing."""
 
-    @property
-    def is_known_to_record(self) -> bool:
-        return True
-
     def record(self, steps: list[NewStep], *, is_race: bool = False, needs_room: bool = True) -> None:
         pass
 
-    def store(self, name: str, state: str, value: Any, *, is_own: bool, duration: float | None = None) -> None:
+    def store(self, name: str, state: str, value: Any, duration: float | None = None) -> None:
         self.note(new_step(name, state, value), state)
 
     def refresh(self) -> bool:
@@ -93,6 +90,8 @@ class _Run(Run):
             raise error
         if self.state.is_suspending:
             return self.context._workflow.interruption()
+        if (reason := reason_to_hold(self.state, error)) is not None:
+            return HoldJob(self.job, reason)
         if not isinstance(error, Retry) or error.failure:
             self.error = error
         log.warning("the replay of %s %s has ended with an error: %s", self.job.name, self.job.uuid, summary(error))
@@ -106,7 +105,7 @@ def find_misfits(app: App, boards: list[str], source: Source | None) -> tuple[li
     found, count, loop = [], 0, functools.cache(Loop)
     try:
         for job in _live_jobs(app, boards) if source is None else _given_jobs(source):
-            if not (_is_strict(app, job) and job.state in ("UNCLAIMED", "CLAIMED")):
+            if job.state not in ("UNCLAIMED", "CLAIMED"):
                 continue
             if job.omitted_steps:
                 raise InvalidArgument(f"job {job.uuid} lacks its steps; take it from 'jobboard list --with-steps -o json'")
@@ -114,7 +113,7 @@ def find_misfits(app: App, boards: list[str], source: Source | None) -> tuple[li
                 continue
             # A claim drops the late steps.
             steps = tuple(step for step in job.steps if not step.late)
-            claimed = dataclasses.replace(job, steps=steps, owner="check", fence=job.fence or 0, steps_version=3)
+            claimed = dataclasses.replace(job, steps=steps, owner="check", fence=job.fence or 0, steps_version=STEPS_VERSION)
             count += 1
             if (reason := _finding(app, claimed, loop)) is not None:
                 found.append(Misfit(job.uuid, job.name, reason))
@@ -159,15 +158,11 @@ def _first_unreached(job: Job, asked: Container[str]) -> str | None:
     return first
 
 
-def _is_strict(app: App, job: Job) -> bool:
-    return job.strict == "required" or app._rules_for(job).strict
-
-
 def _live_jobs(app: App, boards: list[str]) -> Iterator[Job]:
     for board in boards:
         client = app._connection().using(board=board)
         for job in client.jobs():
-            if (job.omitted_steps or job.checkpoint) and _is_strict(app, job):
+            if job.omitted_steps or job.checkpoint:
                 try:
                     yield client.get(job)
                 except NotFound:

@@ -9,7 +9,7 @@ import time
 from jobboard import _integrations
 from jobboard._client import Client, Session
 from jobboard._tasks.run_state import RunState
-from jobboard._worker import processes, workflows
+from jobboard._worker import processes
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, State
 from jobboard._worker.isolation import Isolation
@@ -47,7 +47,7 @@ class Supervision:
         if unended:
             # An isolated run may outlast this process.
             here = (run for run in unended if not run.is_alone)
-            self.status.name_unended([run.job for run in here if workflows.may_be_awaited(run.job, run.state.has_recorded)])
+            self.status.name_unended([run.job for run in here])
             _integrations.flush()
         self.status.leave(Exit.FORCED if unended else Exit.CLEAN)
         self.isolation.close(self.status.pulse)

@@ -87,6 +87,10 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--until-idle", type=duration, metavar="TIME", help=idle)
     add("--tls-ca", metavar="FILE", help=f"the cluster's certificate authority (default: the app's, or {CA_VARIABLE})")
     add("--token-file", metavar="FILE", help=f"a file with the worker's token (default: the app's, or {TOKEN_VARIABLE})")
+    checks = "run no job, but list the jobs that this code would hold or break, and exit with 1 if there are any"
+    add("--check", action="store_true", help=f"{checks}. It writes nothing and runs no step, but the code between steps does run")
+    source = "like --check, for the jobs in a file with the output of 'jobboard list --with-steps -o json'"
+    add("--check-file", metavar="FILE", help=source)
 
 
 def _export_credentials(options: Namespace, has_children: bool) -> None:
@@ -112,7 +116,7 @@ def _prefer_credentials(options: Namespace, app: App) -> None:
         app._credentials, app._client = dataclasses.replace(app._credentials, token=None, token_file=None), None
 
 
-def check(load: Callable[[], App], set_up_logs: Callable[[], None], options: Namespace) -> int:
+def _check(load: Callable[[], App], set_up_logs: Callable[[], None], options: Namespace) -> int:
     """Prints the jobs that the app would hold or break, and returns the exit code."""
     _export_credentials(options, has_children=False)
     logs.name_jobs()
@@ -143,6 +147,8 @@ def work(
 
     `again`: the command line that leads here in another process. Without one, the tasks run in this process.
     """
+    if options.check or options.check_file is not None:
+        return _check(load, set_up_logs, options)
     if (role := processes.role()) is None:
         _export_credentials(options, again is not None and os.name == "posix")
     command = Command(again or (), os.getcwd(), dict(os.environ), processes.inherited())

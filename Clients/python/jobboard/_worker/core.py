@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping
 
 from jobboard._core import calls
 from jobboard._core.endings import Abandon, Ending
+from jobboard._core.old_clusters import too_old
 from jobboard._core.outbox import Outbox
 from jobboard._core.requests import is_proxy_limit
 from jobboard._worker import watch
@@ -88,10 +89,13 @@ class WorkerCore:
 
     def fail(self, error: BaseException, now: float) -> list[Action]:
         """Stops with an error, unless it is stopping anyway."""
+        self._stop_with(error, now)
+        return self._advance(now)
+
+    def _stop_with(self, error: BaseException, now: float) -> None:
         if self.deadline == math.inf:
             self.error = error
             self.stop(now + self._settings.grace)
-        return self._advance(now)
 
     def claimed(self, works: list[Work], now: float) -> list[Action]:
         if self._failures:
@@ -166,6 +170,8 @@ class WorkerCore:
         return work.claimed + (self.prefetch.longest_wait(work.job) if self.quarantine.turn is Turn.SHARED else 0)
 
     def _take(self, works: list[Work], was_filtered: bool, now: float) -> list[Action]:
+        if any(work.is_unsupported for work in works):
+            self._stop_with(too_old(), now)
         if (unknown := [work.job for work in works if work.is_unknown]) and self.names.met_unknown(was_filtered, now):
             for job in unknown:
                 if self.names.is_news(job.name, now):

@@ -1,7 +1,7 @@
 """How a job remembers that it was in a crash, so that it runs alone the next time, on whichever worker.
 
 The mark is a member of the checkpoint's envelope, which workers hide from their tasks. Where that would change a task's
-own checkpoint or can't be stored, it wraps the progress, as it always did in 0.3.0. Neither counts a failure.
+own checkpoint or can't be stored, it wraps the progress. Neither counts a failure.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from jobboard._core.endings import Abandon, Ending, Trash
 from jobboard._core.requests import is_proxy_limit
 from jobboard._replay.history import STEPS
 from jobboard._tasks.checkpoint import own_checkpoint
-from jobboard.errors import InvalidArgument, JobboardError, TooLarge, Unsupported
+from jobboard.errors import InvalidArgument, JobboardError, TooLarge
 from jobboard.models import Claim, Job
 
 _COUNT = "$crashes"
@@ -83,8 +83,7 @@ def _store(client: Client, claim: Claim | Job, job: Job, count: int) -> None:
         try:
             client.extend(claim, checkpoint=envelope | {_COUNT: count})
             return
-        except (InvalidArgument, TooLarge, Unsupported) as error:
-            # Until format 3 there are no checkpoints.
+        except (InvalidArgument, TooLarge) as error:
             if is_proxy_limit(error):
                 raise
     client.extend(claim, progress={_COUNT: count, "progress": _own(job.last_progress if job.progress is None else job.progress)})

@@ -10,11 +10,11 @@ from jobboard import _integrations
 from jobboard._context import Failure, Reject, Retry
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Abandon, Ending, Trash
-from jobboard._core.workflows import HoldJob
 from jobboard._replay.final_errors import is_group, summary, with_members
 from jobboard._worker import stacks, workflows
 from jobboard._worker.logs import log
 from jobboard._workflows.context import Context
+from jobboard._workflows.holds import HoldJob, reason_to_hold
 from jobboard.errors import ClaimLost
 
 
@@ -54,8 +54,13 @@ def ending_for(context: Context, error: BaseException) -> Ending:
     job, state = context.job, context._state
     # A TaskGroup wraps what its tasks raise.
     errors = [each for each in with_members(error) if not is_group(each)]
-    if state.is_suspending and not context._steps.is_stopped_by(errors):
+    if state.is_suspending:
         return _suspension(context, errors)
+    if (held := reason_to_hold(state, error)) is not None:
+        log.warning("%s %s is held: %s", job.name, job.uuid, held)
+        return HoldJob(job, held)
+    if state.fatal is not None and not isinstance(error, Failure):
+        error, errors = state.fatal, [state.fatal]
     if errors and all(isinstance(each, Retry) for each in errors):
         error = errors[0]
     raised = (error.__cause__ or error) if isinstance(error, Failure) else error
@@ -73,7 +78,6 @@ def ending_for(context: Context, error: BaseException) -> Ending:
         if error.__cause__ is not None:
             _integrations.record_failure(job, error)
         log.warning("%s %s was rejected: %s", job.name, job.uuid, reason)
-        workflows.warn_of_kept_failure(context, error)
         return Trash(job, reason or None)
     retry = raised if isinstance(raised, Retry) else None
     cause, frames = cause_of(raised)
@@ -92,8 +96,6 @@ def ending_for(context: Context, error: BaseException) -> Ending:
             log.warning("%s %s has lost its claim, so this doesn't count as a failure: %s", job.name, job.uuid, errors[0])
         else:
             log.error("%s %s failed and %s", job.name, job.uuid, fate, exc_info=(type(cause), cause, frames))
-    if is_rejected or state.is_last_attempt:
-        workflows.warn_of_kept_failure(context, error)
     if is_rejected:
         return Trash(job, text)
     delay = None if retry is None else retry.delay

@@ -30,8 +30,7 @@ from jobboard._worker.processes import Command, Process, Role
 from jobboard._worker.run import Run
 from jobboard._worker.signals import handling_stops
 from jobboard._workflows.context import Context
-from jobboard._workflows.step import current_step
-from jobboard._workflows.strict_step import StrictStep
+from jobboard._workflows.running_step import current_step
 from jobboard.errors import JobFailed
 from jobboard.models import Job
 
@@ -41,7 +40,7 @@ if TYPE_CHECKING:
 ROLE = "alone"
 #: Seconds from SIGTERM to SIGKILL.
 _CLEANUP = 5
-_HAS_ENDED_JOB, _HAS_RECORDED, _HAS_PROGRESSED = "ended", "recorded", "progressed"
+_HAS_ENDED_JOB, _HAS_PROGRESSED = "ended", "progressed"
 #: Processes for suspects. A crash among hundreds of coroutines must not start as many.
 _MAX_FOR_SUSPECTS = 8
 #: Seconds that a job with `max_run` may wait for a process, and that a process is kept without a job.
@@ -180,8 +179,8 @@ class Isolation:
                 elif message == _HAS_ENDED_JOB:
                     run.state.has_ended_job = True
                     run.state.tell_of_ending(run.context.fence)
-                elif message in (_HAS_RECORDED, _HAS_PROGRESSED):
-                    run.state.note_step(message == _HAS_PROGRESSED)
+                elif message == _HAS_PROGRESSED:
+                    run.state.note_progress()
                 elif message is not None:
                     run.state.count_waits(message)
                 if self._is_closed or (run.state.is_lost and not run.state.has_ended_job):
@@ -230,7 +229,7 @@ class Isolation:
 
 
 def _reasons_to_stop(run: Run) -> tuple[bool, float]:
-    """For a strict run: whether the worker is stopping, and the deadline of a step that is late, or 0."""
+    """Whether the worker is stopping, and the deadline of a step that is late, or 0."""
     deadline = run.state.deadline or Deadline(math.inf)
     is_late = run.rules.isolated and deadline.step is not None and deadline.time <= time.monotonic()
     return run.state.is_stopping(), deadline.time if is_late else 0
@@ -249,10 +248,10 @@ class _IsolatedState(RunState):
         """The worker sends nothing else during a run."""
         return self._channel.has_more()
 
-    def note_step(self, is_progress: bool) -> None:
-        if not (self.has_progressed if is_progress else self.has_recorded):
-            self._send(_HAS_PROGRESSED if is_progress else _HAS_RECORDED)
-        super().note_step(is_progress)
+    def note_progress(self) -> None:
+        if not self.has_progressed:
+            self._send(_HAS_PROGRESSED)
+        super().note_progress()
 
     def note_deadline(self, deadline: Deadline) -> None:
         super().note_deadline(deadline)
@@ -301,10 +300,10 @@ def serve(app: App, role: Role) -> None:
             _integrations.disown(run.job)
             if run.task is None and not run.is_async:
                 raise SystemExit(128 + number)
-        elif run is not None and run.rules.strict and number == signal.SIGTERM:
+        elif run is not None and number == signal.SIGTERM:
             if (deadline := run.state.deadline) is None or deadline.time > time.monotonic():
                 run.state.is_stopping = lambda: True
-            elif isinstance(step := current_step(run.state), StrictStep):
+            elif (step := current_step(run.state)) is not None:
                 step.interrupt()
 
     faulthandler.unregister(signal.SIGURG)

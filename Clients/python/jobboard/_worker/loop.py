@@ -15,7 +15,7 @@ from typing import Any, TypeVar
 
 from jobboard._core.running import running
 from jobboard._worker.logs import log
-from jobboard._workflows.step import Caller, running_step, this_thread
+from jobboard._workflows.running_step import Caller, running_step, this_thread
 from jobboard.models import Job
 
 _T = TypeVar("_T")

@@ -9,7 +9,7 @@ import math
 from collections.abc import Collection
 
 from jobboard._core import values
-from jobboard.errors import InvalidArgument, JobboardError, Unsupported
+from jobboard.errors import InvalidArgument, JobboardError
 
 #: Of one claim, the second as JSON. A claim that waits has at most 16 KiB in all.
 _MAX_NAMES, _MAX_BYTES = 1024, 12 << 10
@@ -51,7 +51,7 @@ class NameFilter:
         return is_new
 
     def explains(self, error: JobboardError | None, was_filtered: bool, now: float) -> bool:
-        """Whether a claim was refused for its names, as by an older node. Any other cause shows in the next claim."""
-        if is_refused := was_filtered and isinstance(error, Unsupported | InvalidArgument):
+        """Whether a claim was refused for its names, as for one that no job can have. Any other cause shows in the next claim."""
+        if is_refused := was_filtered and isinstance(error, InvalidArgument):
             self._useless_until = now + _PERIOD
         return is_refused

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import functools
-
-from jobboard._core import claims, formats
+from jobboard._core import claims
 from jobboard._core.endings import Abandon, Ending
 from jobboard._tasks.run_state import UNKNOWN_DELAY, RunState
 from jobboard._worker.logs import log
@@ -20,14 +18,7 @@ def refusal(state: RunState) -> Ending | None:
         # A request without an answer may have had its effect, so giving up would trash a job that has never run.
         state.insist(lambda: client._transport.run(claims.make_last(client._cluster, job)))
     except JobboardError as error:
-        if formats.is_refused(error, "at_most_once"):
-            _log_older_cluster(job.name)
-        elif not (state.is_lost or isinstance(error, ClaimLost | NotFound)):
+        if not (state.is_lost or isinstance(error, ClaimLost | NotFound)):
             log.error("%s %s was not started, since the cluster refused at_most_once: %s", job.name, job.uuid, error)
         return Abandon(job, delay=UNKNOWN_DELAY, unstarted=True)
     return Abandon(job, unstarted=True) if state.is_lost else None
-
-
-@functools.lru_cache(maxsize=1024)
-def _log_older_cluster(name: str) -> None:
-    log.error("the jobs of %s can't start: %s", name, formats.unsupported("at_most_once needs", 6))

@@ -15,13 +15,14 @@ from jobboard._core.posts import NewJob
 from jobboard._core.requests import is_proxy_limit
 from jobboard._core.steps import NewStep
 from jobboard._core.stored_outcomes import STEP
-from jobboard._core.workflows import Continue, HoldJob, Suspend
+from jobboard._core.workflows import Continue, Suspend
 from jobboard._replay.history import STEPS
 from jobboard._rules import warn_of_refusal
 from jobboard._tasks.checkpoint import OUTCOME
 from jobboard._worker.limits import takes_group_slot
 from jobboard._worker.logs import log
 from jobboard._workflows.context import Context
+from jobboard._workflows.holds import HoldJob
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, QuotaExceeded, TooLarge
 from jobboard.models import Claim, Job, Step
 
@@ -143,8 +144,7 @@ def _insisted(client: Client, ending: Consume, error: JobboardError) -> Ending:
 
 
 def _outcome(ending: Consume) -> dict[str, Any]:
-    # An older worker may pass the follow-ups on to an older node.
-    return {key: values.decode(default_limit.unmarked(value)) for key, value in ending._encoded.items() if value is not None}
+    return {key: values.decode(value) for key, value in ending._encoded.items() if value is not None}
 
 
 def _delayed_again(client: Client, job: Claim | Job) -> Ending | None:

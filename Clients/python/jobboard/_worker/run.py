@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextvars
-import dataclasses
 import functools
 import inspect
 import logging
@@ -19,7 +18,7 @@ from jobboard import _convert, _integrations
 from jobboard._app import App
 from jobboard._core.endings import Abandon, Consume, Ending
 from jobboard._core.running import running
-from jobboard._core.workflows import HoldJob, mark_strict
+from jobboard._replay.final_errors import steps_behind
 from jobboard._rules import DEFAULT, warn_once
 from jobboard._tasks import deadlines
 from jobboard._tasks.run_state import UNKNOWN_DELAY, in_thread
@@ -27,6 +26,7 @@ from jobboard._waits import Suspended
 from jobboard._worker import crashes, failures, once, outcomes, stacks, workflows
 from jobboard._worker.logs import log
 from jobboard._workflows.context import Context
+from jobboard._workflows.holds import HoldJob
 from jobboard.errors import Duplicate, InvalidArgument, NotFound, TooLarge
 
 if TYPE_CHECKING:
@@ -61,7 +61,8 @@ class Run:
         self._kept = outcomes.kept(context) if job.checkpoint or job.steps else None
         try:
             if self._kept is None:
-                self._find_handler()
+                self._handler = app.handler(job)
+                self.rules = self.state.rules = app._rules_for(job)
         except Exception as error:
             self._error = error
         function = self._handler.func if isinstance(self._handler, functools.partial) else None
@@ -69,23 +70,9 @@ class Run:
         #: It should have a process to itself.
         self.is_alone = (is_suspect or self.rules.isolated) and self._handler is not None
 
-    def _find_handler(self) -> None:
-        app, job = self._app, self.job
-        if not (job.strict == "required" or (app._jobboard_has_strict_task and app._rules_for(job).strict)):
-            self._handler = app.handler(job)
-            self.rules = self.state.rules = app._rules_for(job)
-        elif (job.steps_version or 0) < 3:
-            warn_once("strict needs format 6; upgrade all nodes and run 'jobboard upgrade finalize'")
-            self._kept = Abandon(job, delay=UNKNOWN_DELAY, unstarted=True)
-        else:
-            mark_strict(job)
-            self._handler = app.handler(job)
-            rules = app._rules_for(job)
-            self.rules = self.state.rules = rules if rules.strict else dataclasses.replace(rules, strict=True)
-
     @property
     def time_limit(self) -> float:
-        """Seconds from `began`. A strict run's moves with its steps."""
+        """Seconds from `began`. It moves with the run's steps."""
         if (deadline := self.state.deadline) is None:
             return self.rules.timeout or math.inf
         return deadline.end - self.began
@@ -124,7 +111,7 @@ class Run:
                 self._check_not_suspending()
                 return self._succeeded(self._looked(ending))
             except BaseException as error:
-                for pause in self.context._steps.ending(error):
+                for pause in self.context._steps.ending():
                     time.sleep(pause)
                 return self._raised(error)
 
@@ -156,7 +143,7 @@ class Run:
             except BaseException as error:
                 context = self.context
                 has_requests = context._state.is_suspending and context._workflow.suspender.needs_several_requests
-                if has_requests or context._state.misfit or workflows.unhandled_steps(context, error):
+                if has_requests or context._state.misfit or steps_behind(error):
                     return await in_thread(self._raised, error)
                 return self._raised(error)
 
@@ -182,6 +169,8 @@ class Run:
         if self.state.is_suspending:
             warn_once(f"{self.job.name} has caught Suspended, and is suspended all the same; catch Exception instead")
             raise Suspended
+        if self.state.fatal is not None:
+            raise self.state.fatal
 
     def _managers(self) -> Iterator[Any]:
         for middleware in self._app._middleware_for(self.job):
@@ -199,9 +188,9 @@ class Run:
             if self.state.is_lost:
                 self.cancel()
             return await awaitable
-        except BaseException as error:
+        except BaseException:
             self.state.has_returned = True
-            for pause in self.context._steps.ending(error):
+            for pause in self.context._steps.ending():
                 # The steps are cancelled instead, since the claim has ended.
                 with suppress(asyncio.CancelledError):
                     await asyncio.sleep(pause)

@@ -102,9 +102,7 @@ class SupervisedProcess:
     def _abandon_jobs(self, access: Access, verdict: Verdict, last: Snapshot, failure: str) -> None:
         """Closing the session returns all claims without a failure."""
         if verdict.cause is not None:
-            if (held := self._request(access, "PUT", self._ttl).get("claims")) is None:
-                # A node of 0.1.0 doesn't name them. They count as lost when the session expires.
-                return
+            held = self._request(access, "PUT", self._ttl)["claims"]
             client = self._connect(access)
             claims = {each["fence"]: Claim(each["board"], each["uuid"], access.who, each["fence"]) for each in held}
             for claim in map(claims.__getitem__, verdict.suspects(last, claims)):

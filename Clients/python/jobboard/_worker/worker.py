@@ -14,11 +14,12 @@ from typing import TYPE_CHECKING, Any
 
 from jobboard import _integrations
 from jobboard._app import App
-from jobboard._core import calls, claims, exchange_sessions, formats, values
+from jobboard._core import calls, claims, exchange_sessions, values
 from jobboard._core.claims import Boards
 from jobboard._core.endings import Ending
 from jobboard._core.sessions import checked_ttl
 from jobboard._core.values import Duration
+from jobboard._core.workflows import STEPS_VERSION
 from jobboard._worker import crashes, logs, outcomes, workflows
 from jobboard._worker.actions import Action, Work, WorkerSettings
 from jobboard._worker.blame import State
@@ -32,7 +33,7 @@ from jobboard._worker.run import Run
 from jobboard._worker.runners import Runners
 from jobboard._worker.turns import Turn
 from jobboard._workflows.context import Context
-from jobboard.errors import InvalidArgument, JobboardError, Unsupported
+from jobboard.errors import InvalidArgument, JobboardError
 from jobboard.models import Job
 
 if TYPE_CHECKING:
@@ -126,7 +127,7 @@ class Worker:
         WorkerLoop(self).run()
 
     def check(self, jobs: Source | None = None) -> list[Misfit]:
-        """Replays the unfinished strict jobs of its boards, and returns those that this code would hold or break.
+        """Replays the unfinished jobs of its boards, and returns those that this code would hold or break.
 
         It breaks a job if it raises before the end of the job's recorded steps. The check needs the role read.
 
@@ -145,8 +146,7 @@ class WorkerLoop:
             settings = dataclasses.replace(supervision.settings, prefetch=settings.prefetch)
         self._worker, self._supervision, self._client = worker, supervision, worker._app._connection()
         claiming = self._client.using()
-        self._claiming = claiming._cluster
-        self._promise()
+        claiming._cluster.promise(STEPS_VERSION)
         self._session = claiming.session(worker._who, ttl=settings.ttl, on_lost=self._lost)
         self._wind_ups = workflows.WindUps(self._client)
         self._core, self._lock = WorkerCore(settings, time.monotonic()), threading.Lock()
@@ -156,9 +156,6 @@ class WorkerLoop:
         self._claims, self._reports, self._checks = (Errand(self._lock, self._fail) for _ in range(3))
         self._measure = supervision.measure if supervision is not None and settings.memory != math.inf else None
         self._is_registered = False
-
-    def _promise(self) -> None:
-        self._claiming.promise(3 if self._worker._app._jobboard_has_strict_task else 2)
 
     def run(self) -> None:
         core, supervision = self._core, self._supervision
@@ -246,8 +243,6 @@ class WorkerLoop:
             if self._supervision is not None:
                 logs.log.warning("%s has raised KeyboardInterrupt, which replaces only its process", run.job.name)
             self._step(self._core.fail, run.interrupt)
-        if run.state.has_recorded:
-            self._wind_ups.note_recorded(run.job)
         # No report follows for these.
         if (self._core.is_over or work in self._core.stuck) and self._wind_ups.add(run.job, ending) and not self._core.is_over:
             self._wind_ups.send_later()
@@ -265,10 +260,10 @@ class WorkerLoop:
         for run in runs:
             if run.job.steps:
                 run.state.has_free_slot = self._has_free_slot
-            if run.rules.strict:
-                run.state.is_stopping = self._is_stopping
+            run.state.is_stopping = self._is_stopping
             is_unknown, is_urgent = run.is_unknown and self._names() is not None, may_wait and self._limits.apply_to(run.job)
-            works.append(Work(run.job, run, run.rules.timeout or math.inf, run.is_async, is_urgent, is_unknown))
+            is_unsupported = (run.job.steps_version or 0) < STEPS_VERSION
+            works.append(Work(run.job, run, run.rules.timeout or math.inf, run.is_async, is_urgent, is_unknown, is_unsupported))
         return works
 
     def _is_stopping(self) -> bool:
@@ -287,12 +282,9 @@ class WorkerLoop:
         try:
             if not self._is_registered:
                 self._register()
-            self._promise()
             names = self._names() if self._core.names.in_claim else None
             jobs = self._session.claim_next(count, wait=wait, names=names, **self._worker._wanted)
         except JobboardError as error:
-            if isinstance(error, InvalidArgument) and formats.is_refused(error, "in_order"):
-                error = Unsupported("in_order needs nodes of 0.6.0 or later; upgrade them, or give the boards weights")
             self._tell(self._core.claim_failed, error, self._is_registered)
         else:
             self._tell(self._core.claimed, self._works(jobs))

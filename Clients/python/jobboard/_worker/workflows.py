@@ -8,82 +8,27 @@ import time
 from collections import deque
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
-from datetime import datetime
 
 from jobboard._client import Client
 from jobboard._core import workflows
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Consume, Ending
-from jobboard._guesses import tracebacks
-from jobboard._replay.final_errors import handled_steps, steps_behind, with_members
+from jobboard._replay.final_errors import steps_behind
 from jobboard._worker.logs import log
 from jobboard._workflows.context import Context
 from jobboard.errors import ClaimLost, JobboardError
-from jobboard.models import Claim, Job, JobLink, Step
+from jobboard.models import Claim, Job, JobLink
 
 _LOOP_ADVICE = "a loop keeps its signals with continue_with"
-#: In the job of a run that has recorded a step, once that run has ended.
-_HAS_RECORDED = "_has_recorded"
-_STEP_CODE = Context.step.__code__, Context.astep.__code__
-
-
-def unhandled_steps(context: Context, error: BaseException) -> list[str]:
-    if not context.job.steps_version or not context._is_workflow:
-        return []
-    if context._state.rules.strict:
-        return steps_behind(error)
-    return steps_behind(error) or _given_up_children(context, error)
-
-
-def _given_up_children(context: Context, error: BaseException) -> list[str]:
-    """For a task's own error: those in whose `except` block it was raised, or with no wait or call since their failure."""
-    history = context._workflow.journal.history
-    if not history.failed_waits or tracebacks.passes_through(with_members(error), _STEP_CODE):
-        return []
-    steps, names = history.steps.copy(), handled_steps(error)
-    last = _last_wait(steps)
-    for wait in history.failed_waits:
-        is_last = last.name in wait
-        names += [name for name in wait if is_last or (name in steps and _time(steps[name].ended_on) > _time(last.started_on))]
-    return [name for name in dict.fromkeys(names) if (step := steps.get(name)) and (step.kind, step.state) == ("child", "failed")]
-
-
-def _last_wait(steps: Mapping[str, Step]) -> Step:
-    return max((step for step in steps.values() if step.kind != "value"), key=lambda step: _time(step.started_on))
-
-
-def _time(moment: datetime | None) -> float:
-    """A step that this run has recorded has no times, and is the latest."""
-    return moment.timestamp() if moment else math.inf
 
 
 def report_unhandled(context: Context, error: BaseException) -> None:
     """Before the error fails or trashes the job."""
-    if (names := unhandled_steps(context, error)) and not context._state.is_lost:
+    if (names := steps_behind(error)) and not context._state.is_lost:
         client = context._state.client
         # The ending meets the same refusal.
         with suppress(JobboardError):
             context._state.insist(lambda: client._transport.run(workflows.record_unhandled(client._cluster, context.job, names)))
-
-
-def warn_of_kept_failure(context: Context, error: BaseException) -> None:
-    """For a task's own error that trashes the job. A restore keeps a child's failure if the job has waited or called since."""
-    if not context._is_workflow or context._state.is_lost or context._state.rules.strict:
-        return
-    history = context._workflow.journal.history
-    if not (history.is_format_5 and history.failed_waits) or steps_behind(error):
-        return
-    steps = history.steps.copy()
-    last = _last_wait(steps)
-    repeated = set(unhandled_steps(context, error))
-    # An earlier attempt's marks last until the job records another step.
-    if not context._state.has_progressed:
-        repeated.update(step.name for step in steps.values() if step.unhandled)
-    for step in (steps[name] for wait in history.failed_waits if last.name not in wait for name in wait if name in steps):
-        if step.state == "failed" and step.name not in repeated and _time(step.ended_on) < _time(last.started_on):
-            text = "%s %s has gone on after its child %r failed, so a plain restore won't call that again; to repeat it, run: %s"
-            log.warning(text, context.job.name, context.job.uuid, step.name, history.restore_command(step.name))
-            return
 
 
 def note_timeout(context: Context) -> None:
@@ -145,13 +90,6 @@ def warn_of_signals(ending: Ending) -> None:
     log.warning("job %s is complete, but signals were not received: %s", ending.claim.uuid, problem)
 
 
-def may_be_awaited(job: Job, has_recorded: bool) -> bool:
-    """Whether the cluster waits for the end of the job's run if it is cancelled."""
-    if (job.steps_version or 0) >= 3:
-        return True
-    return bool(job.steps_version and (job.on_trash or job.called_by or job.steps or has_recorded))
-
-
 class WindUps:
     """The cluster holds back a cancelled job's `on_trash` and its restore until it hears that the run has ended."""
 
@@ -160,16 +98,11 @@ class WindUps:
         #: Each with the result that its run has returned all the same, if its caller should see that.
         self._jobs: deque[tuple[Job | Claim, bytes | None]] = deque((each, None) for each in ended)
 
-    @staticmethod
-    def note_recorded(job: Job) -> None:
-        # Of a run, only the job reaches the report.
-        vars(job)[_HAS_RECORDED] = True
-
     def add(self, job: object, ending: Ending) -> bool:
         """For a run that has ended without its claim. Returns whether the cluster may be waiting for it."""
-        if not (isinstance(job, Job) and may_be_awaited(job, _HAS_RECORDED in vars(job))):
+        if not isinstance(job, Job):
             return False
-        has_result = isinstance(ending, Consume) and job.called_by is not None and workflows.is_strict(job)
+        has_result = isinstance(ending, Consume) and job.called_by is not None
         self._jobs.append((job, ending._encoded["result"] or b"null" if has_result else None))
         return True
 

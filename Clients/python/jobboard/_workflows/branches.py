@@ -5,14 +5,15 @@ from __future__ import annotations
 import sys
 import threading
 import time
+from collections.abc import Sequence
 from contextvars import ContextVar
 from typing import Any
 
 from jobboard._core.running import running
-from jobboard._guesses import threads as guess
 from jobboard._replay.branch import Branch
 
-#: In a strict run: the thread that has asked for a step in this context, and what stands for its branch.
+_OWN_THREADS = "jobboard-"
+#: The thread that has asked for a step in this context, and what stands for its branch.
 _thread_call: ContextVar[tuple[threading.Thread | None, object]] = ContextVar("jobboard_branch", default=(None, None))
 
 
@@ -32,10 +33,13 @@ def _running_loop() -> Any:
 
 
 class Branches:
-    """`handler`: the thread that has called the task, unless that is a coroutine. `tasks`: those in the worker's event loop."""
+    """`handler`: the thread that has called the task, unless that is a coroutine. `tasks`: those in the worker's event loop.
 
-    def __init__(self, handler: threading.Thread | None, tasks: set[Any], is_strict: bool) -> None:
-        self._is_strict = is_strict
+    `older`: the threads that were running when the run began.
+    """
+
+    def __init__(self, handler: threading.Thread | None, tasks: set[Any], older: Sequence[threading.Thread]) -> None:
+        self._older = older
         self.handler = handler
         self._tasks = tasks
         self.threads = {handler} if handler else set()
@@ -49,7 +53,7 @@ class Branches:
             key = sys.modules["asyncio"].current_task(loop)
         elif (key := threading.current_thread()) is not self.handler:
             self.threads.add(threading.current_thread())
-            key = (_call_in(threading.current_thread()) if self._is_strict else guess.pool_call()) or key
+            key = _call_in(threading.current_thread()) or key
         self.active = time.monotonic()
         if (branch := self._known.get(key)) is None:
             is_handler = loop is None and key is self.handler
@@ -69,3 +73,15 @@ class Branches:
         if branch.is_coroutine:
             return len(self.tasks(_running_loop())) > 1
         return not branch.is_handler or len(self.threads) > 1
+
+    def possible_threads(self) -> set[threading.Thread]:
+        """A task doesn't tell the worker of its threads, so any that has started since the run did may be one."""
+        alive = set(threading.enumerate())
+        new = {each for each in alive.difference(self._older) if not each.name.startswith(_OWN_THREADS)}
+        return (self.threads.copy() & alive) | new
+
+    def is_alone(self, branch: Branch) -> bool:
+        """Whether no other branch can be under way, not even one that has yet to ask. This one must be the caller."""
+        if branch.is_coroutine:
+            return not self.has_company(branch)
+        return branch.is_handler and self.possible_threads() <= {self.handler}

@@ -22,8 +22,7 @@ from jobboard._tasks.run_state import RunState, in_thread
 from jobboard._workflows.journal import Journal
 from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.requests import Requests
-from jobboard._workflows.step import current_step, note_seen_loss, running_step
-from jobboard._workflows.strict_step import StrictStep
+from jobboard._workflows.running_step import current_step, note_seen_loss, running_step
 from jobboard._workflows.workflow import Workflow
 from jobboard.errors import InvalidArgument
 from jobboard.models import Job
@@ -86,35 +85,29 @@ class Context:
         """True once the claim has ended, as by a cancel or a time limit. A long task should check it and return.
 
         A step that has seen it true may have stopped early, so the next run does it again, and the worker warns. A read in a
-        pool's thread, or in one that was started after the step began, counts as the step's.
+        thread that lacks the step's context, such as a pool's, counts for all open steps.
 
-        In a strict task, it is also true in a step that has exceeded its timeout. If that sees it, the attempt has failed.
+        It is also true in a step that has exceeded its timeout. If that sees it, the attempt has failed.
         """
         if is_lost := self._state.is_lost:
             note_seen_loss(self._state, list(self._steps.calls.values()))
         return is_lost or self._is_step_late()
 
     def _is_step_late(self) -> bool:
-        return isinstance(step := current_step(self._state), StrictStep) and step.note_if_late()
+        return (step := current_step(self._state)) is not None and step.note_if_late()
 
     def _check_post(self, what: str) -> None:
-        state = self._state
-        if running_step.get() is not None:
-            return
-        if state.rules.strict:
-            state.has_tried_write = True
-            advice = 'put it into run.step("name", ...), or add a follow-up with run.post(task, ...)'
-            raise state.finals.mark(InvalidArgument(f"every run of a strict task would repeat {what} outside a step; {advice}"))
-        state.has_posted = True
+        if running_step.get() is None:
+            self._state.note_post(what)
 
     def sleep(self, name: str, duration: values.Duration | None = None, *, until: values.Time | None = None) -> None:
         """Suspends the job for a duration, or until a time. It holds no worker meanwhile, and then runs again from the top.
 
         A name that sleeps or waits have used in this run gets a number, as in "poll#2". Like `wait_for` and `call`, this
-        needs format 4 and can't be used inside a step. A negative duration or timeout counts as 0.
+        can't be used inside a step. A negative duration or timeout counts as 0.
 
         Concurrent branches can share a name: a later run gives each the wait with its signal or duration, or else the one that
-        followed the same step. If it can't tell, that is an error in a strict task, and otherwise a warning.
+        followed the same step. If it can't tell, that is an error.
         """
         self._workflow.waiting.wait(Requests.sleep, name, duration, until)
 
@@ -163,8 +156,8 @@ class Context:
 
         When all have ended, it returns their results in order, or raises for the first that has failed.
 
-        Children that don't fit a quota together are called in parts. From format 5 on, a later run may pass the jobs in another
-        order, as from a set. One whose name or details have changed gets the result at its position, with a warning.
+        Children that don't fit a quota together are called in parts. A later run may pass the jobs in another order, as from
+        a set. One whose name or details have changed gets the result at its position, with a warning.
         """
         jobs = values.one_or_many(jobs)
         return self._workflow.loaded(jobs, self._workflow.waiting.wait(Requests.children, name, jobs, detach))
@@ -181,8 +174,7 @@ class Context:
         The winner is recorded, so every run gets the same. The others take no signal, and their children are cancelled. If a
         failed child wins, it raises as `call` does. A signal that is in the inbox wins at once, the oldest first.
 
-        The steps are named "NAME[0]", "NAME[1]" and so on, and in a loop "NAME#2[0]". All children must be for one board. It
-        needs format 5.
+        The steps are named "NAME[0]", "NAME[1]" and so on, and in a loop "NAME#2[0]". All children must be for one board.
         """
         return self._workflow.winner(waits, self._workflow.waiting.wait(Requests.race, name, waits))
 
@@ -197,8 +189,7 @@ class Context:
         The job keeps its uuid, key, callers, `on_trash` and the signals that the task has not received. Its unfinished children
         are cancelled, unless they are detached.
 
-        It raises `Suspended`, and open steps end first, unless a `TaskGroup` cancels them. It needs format 5, and can't be used
-        inside a step or after `post`.
+        It raises `Suspended`, and open steps end first. It can't be used inside a step or after `post`.
         """
         self._workflow.continue_with(args, kwargs, has_follow_ups=bool(self.follow_ups))
 
@@ -241,7 +232,7 @@ class Context:
         """Stores up to 64 KiB of JSON with the job until it is complete. Raises `ClaimLost` if this run no longer owns it."""
         if value is None:
             raise InvalidArgument("a checkpoint can't be None; to start over, save an empty value such as {}")
-        self._state.checkpoint.save(VALUE, None, copied(value, "the checkpoint"))
+        self._state.checkpoint.save(VALUE, copied(value, "the checkpoint"))
         warn_of_transaction(self.job)
 
     async def asave_checkpoint(self, value: Any) -> None:
@@ -263,15 +254,14 @@ class Context:
         The result comes back as JSON would give it, or converted to `returns`. With `convert`, the default for that is
         the function's return annotation, which a lambda lacks.
 
-        In a strict task, a function that fails is retried by the `StepOptions`. Its last error is recorded, and this run and all
-        later ones get `StepFailed`, without a cause. `Reject` is a last error, and so is one of `keep_on`; `Retry` is an attempt
-        with that delay. A step inside another has no attempts of its own. Without `strict`, only an error of `keep_on` is
-        recorded, and unless `stand_in` is false, later runs get a stand-in for its cause.
+        A function that fails is retried by the `StepOptions`. Its last error is recorded, and this run and all later ones get
+        `StepFailed`, without a cause, so `stand_in` has no effect. `Reject` is a last error, and so is one of `keep_on`; `Retry`
+        is an attempt with that delay. A step inside another has no attempts of its own.
 
-        Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, `post` is
-        called inside a step, or the cluster is not finalized to format 3. A step needs the claim, so it raises `ClaimLost` in the
-        cleanup after a timeout or a cancel. If one is running when the job is cancelled, `on_trash` waits up to 60 s, and sees
-        its result. This needs format 5, and a function that the cancel doesn't interrupt. After a restore, that step runs again.
+        Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run or `post`
+        is called inside a step. A step needs the claim, so it raises `ClaimLost` in the cleanup after a timeout or a cancel. If
+        one is running when the job is cancelled, `on_trash` waits up to 60 s, and sees its result. This needs a function that the
+        cancel doesn't interrupt. After a restore, that step runs again.
 
         A result has up to 1 MiB. If the job has no room for another step, the step is refused before its function runs. A result
         that can't be stored trashes the job, and a restore doesn't repeat that step unless you rename it or pass `from_step`.
@@ -280,7 +270,7 @@ class Context:
         job stays claimed until the open ones have ended. Coroutines among them are cancelled after 60 s, or when the claim ends;
         only a `timeout` limits the wait for threads. A task that returns normally must wait for its steps itself.
         """
-        result: _T = self._workflow.step(name, function, returns, keep_on, stand_in, options)
+        result: _T = self._workflow.step(name, function, returns, keep_on, options)
         return result
 
     @overload
@@ -301,7 +291,7 @@ class Context:
     ) -> Any:
         """`step` for coroutines. It awaits what the function returns. Steps may run concurrently."""
         async with self._steps:
-            return await self._workflow.astep(name, function, returns, keep_on, stand_in, options)
+            return await self._workflow.astep(name, function, returns, keep_on, options)
 
     def parents(self) -> Parents:
         """The jobs that this one was posted after, with state and result, for `for` and `async for`.
@@ -326,7 +316,7 @@ class Context:
         cluster. The next attempt submits the saved result and follow-ups without running the task. To trash the job at once for a
         key's holder or a dependency, name `Duplicate` or `NotFound` in `reject_on`.
 
-        If they exceed 64 KiB, or before format 3, the worker keeps the claim instead, and submits them again for up to an hour.
+        If they exceed 64 KiB, the worker keeps the claim instead, and submits them again for up to an hour.
         When it stops, or nears `max_run`, it saves them as a step. If that fails, as above 1 MiB, it trashes the job. A worker
         saves them as a step at once, if they fit, when it holds 63 outcomes or the job's group has a limit of running jobs.
         In such a group the job then waits on the board, and counts no failure for as long as the worker would have kept it.

@@ -8,19 +8,22 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any
 
-from jobboard._core import formats, values, workflows
+from jobboard._core import values, workflows
 from jobboard._core.calls import TRANSIENT, Call, T, log
 from jobboard._core.steps import NewStep
-from jobboard._replay.history import ERRORS, INTERNAL, STEPS, UNSTORED, NewWait, copied
-from jobboard._replay.mismatches import KINDS, reason_of
+from jobboard._replay.branch import Branch
+from jobboard._replay.final_errors import is_refusal
+from jobboard._replay.history import INTERNAL, MARK, NewWait, lacks_mark
+from jobboard._replay.mismatches import reason_of
 from jobboard._replay.notice import Notice
 from jobboard._replay.replay import Replay
 from jobboard._replay.wait import Wait
-from jobboard._rules import warn_of_refusal, warn_once
+from jobboard._rules import warn_of_refusal
 from jobboard._tasks.run_state import RunState
 from jobboard._workflows import recorder
+from jobboard._workflows.branches import Branches
 from jobboard._workflows.news import News
-from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, QuotaExceeded, Unsupported
+from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, QuotaExceeded
 from jobboard.models import Step
 
 
@@ -29,8 +32,9 @@ class Journal:
         self._state = state
         self.job = state.job
         self.client = state.client
-        self.replay = Replay(state.job, state.checkpoint.members, is_strict=state.rules.strict)
+        self.replay = Replay(state.job, state.checkpoint.members)
         self.history = self.replay.history
+        self._lacks_mark = lacks_mark(state.job)
         self._news = News(state, self.history)
         #: When the task asked for its first step, by the monotonic clock.
         self.began = time.monotonic()
@@ -44,7 +48,7 @@ class Journal:
         self._waits_lock = threading.Lock()
 
     def apply(self, change: Callable[..., T], *arguments: Any) -> T:
-        """Calls a method that changes the replay, and logs its warnings. A mismatch unwinds a strict run."""
+        """Calls a method that changes the replay, and logs its warnings. A mismatch unwinds the run."""
         notices: Sequence[Notice] = ()
         try:
             with self.lock:
@@ -55,59 +59,62 @@ class Journal:
                         notices = self.replay.notices.copy()
                         self.replay.notices.clear()
         except InvalidArgument as error:
-            if self._state.rules.strict and (reason := reason_of(error)) is not None:
+            if (reason := reason_of(error)) is not None:
                 self._state.hold(reason)
+            if is_refusal(error):
+                self._state.refuse(error)
             raise
         finally:
             for notice in notices:
                 log.warning(notice.template, self.job.name, self.job.uuid, notice.argument)
 
-    def note_replayed(self) -> None:
-        if self._state.has_posted:
-            warn_once(f"{self.job.name} posts or signals between steps, and so at every resumption; use a step, and strict=True")
+    def note_place(self, branches: Branches, branch: Branch) -> None:
+        """After a branch's request."""
+        if self.replay.later is not None and branches.is_alone(branch):
+            self.apply(self.replay.later.note_alone)
 
     def _run(self, call: Callable[[], Call[T]], *, needs_room: bool = True) -> T:
         result: T = self._state.insist(lambda: self.client._transport.run(call()), needs_room=needs_room)
         return result
 
     @property
-    def is_known_to_record(self) -> bool:
-        return formats.is_known_as_format_4(self.client._cluster)
+    def is_mark_urgent(self) -> bool:
+        """If all of a job's steps are in its checkpoint, any record makes the cluster take it for a new one."""
+        return self._lacks_mark and not self.job.steps
 
-    def can_record(self, *, fresh: bool = False) -> bool:
-        return self.is_known_to_record or self._run(lambda: formats.has_format_4(self.client._cluster, self.job, fresh=fresh))
+    def record_mark(self) -> None:
+        """Before a record after which the cluster wouldn't say that the job has unrecorded errors."""
+        if self._lacks_mark:
+            self.store(MARK, "done", True)
+            self._lacks_mark = False
 
     def _end_replay(self) -> None:
         self.replay_time = self.replay_time or time.monotonic() - self.began
+        if self.is_mark_urgent:
+            self.record_mark()
 
-    def admit_result(self, name: str) -> bool:
-        """Raises what would keep a result from being stored. Returns whether it will be recorded as a step of its own."""
-        is_own = self.history.has_own_place(name) and self.can_record()
-        if not is_own and not self._run(lambda: formats.has_format_3(self.client._cluster, self.job, fresh=True)):
-            raise formats.unsupported("steps need", 3)
-        if is_own:
-            self._end_replay()
-        self.apply(self.replay.admit_result, name, is_own, not is_own and self._state.checkpoint.is_too_full_for(name))
-        return is_own
+    def admit_result(self, name: str) -> None:
+        """Raises what would keep a result from being stored."""
+        self._end_replay()
+        self.apply(self.replay.admit_result, name)
 
     def admit_wait(self, wait: Wait) -> None:
         """Checks the wait's new steps, and records them if a signal has come with the claim."""
-        if not self.can_record(fresh=True):
-            raise formats.unsupported(f"{KINDS[wait.kind]} needs", 4)
         self._end_replay()
         if self.apply(self.replay.admit, wait):
             self.record_waits(wait.new, is_race=wait.kind == "race", needs_room=True)
 
     def may_block(self, wait: Wait) -> bool:
         """Whether `admit_wait` may send a request."""
-        return bool(wait.new) and (not self.is_known_to_record or self.history.has_signal_for(wait.new))
+        return bool(wait.new) and (self.is_mark_urgent or self.history.has_signal_for(wait.new))
 
     def note(self, new: NewStep, state: str) -> None:
         """The cluster has recorded this result."""
         with self.lock:
             self.history.note_result(new, state)
             self.records += 1
-        self._state.note_step(not INTERNAL.match(new.name))
+        if not INTERNAL.match(new.name):
+            self._state.note_progress()
 
     def record(self, steps: list[NewStep], *, is_race: bool = False, needs_room: bool = True) -> None:
         record = workflows.record_race if is_race else workflows.record_without_answer
@@ -121,28 +128,19 @@ class Journal:
             raise
 
     def record_handled(self) -> None:
-        """Before a strict run begins a step that may make up for an error."""
+        """Before the run begins a step that may make up for an error."""
         if names := list(self.history.raised):
             self._run(lambda: workflows.record_handled(self.client._cluster, self.job, names))
             self.apply(self.history.note_handled, names)
 
-    def store(self, name: str, state: str, value: Any, *, is_own: bool, duration: float | None = None) -> None:
+    def store(self, name: str, state: str, value: Any, duration: float | None = None) -> None:
         """`state`: done, failed or unstored."""
-        if is_own:
-            try:
-                new = new_step(name, state, value)._with_duration(duration)
-                if not (recorder.is_shared(new) and recorder.record(self.client, self.job, new)):
-                    self._record_alone(new, state)
-                self.note(new, state)
-                return
-            except Unsupported:
-                # An older gateway has answered.
-                formats.lack_format_4(self.client._cluster)
-        checkpoint = self._state.checkpoint
-        section = {"done": STEPS, "failed": ERRORS, "unstored": UNSTORED}[state]
-        self._state.insist(lambda: checkpoint.save(section, name, 1 if state == "unstored" else copied(value, "it")))
-        with self.lock:
-            self.history.checkpoint = checkpoint.members
+        new = new_step(name, state, value)._with_duration(duration)
+        if state == "failed":
+            self.record_mark()
+        if not (recorder.is_shared(new) and recorder.record(self.client, self.job, new)):
+            self._record_alone(new, state)
+        self.note(new, state)
 
     def _record_alone(self, new: NewStep, state: str) -> None:
         # The end of the claim may be what has made the step fail.
@@ -154,7 +152,7 @@ class Journal:
             self.apply(self.history.order.unplaced.discard, new.name)
             if is_worth_keeping and isinstance(error, (ClaimLost, *TRANSIENT)):
                 is_late = self.wind_up(new)
-                if is_late and state == "done" and self._state.rules.strict and self.job.called_by is not None:
+                if is_late and state == "done" and self.job.called_by is not None:
                     # A child that needs no further step can still return its result, for its caller's `on_trash`.
                     self._state.has_failed = True
                     return
@@ -162,10 +160,9 @@ class Journal:
 
     def wind_up(self, new: NewStep) -> bool:
         """If the job was cancelled, its compensation must see the work. Returns whether the cluster has taken it."""
-        if self.history.is_format_5:
-            with suppress(JobboardError):
-                self.client._transport.run(workflows.wind_up(self.client._cluster, self.job, [new]))
-                return True
+        with suppress(JobboardError):
+            self.client._transport.run(workflows.wind_up(self.client._cluster, self.job, [new]))
+            return True
         return False
 
     def record_waits(self, waits: list[NewWait], *, is_race: bool, needs_room: bool = False) -> None:
@@ -176,7 +173,8 @@ class Journal:
             except JobboardError:
                 self.apply(self.history.note_refusal, waits)
                 raise
-            self._state.note_step(waits[0].name not in self.history.hidden)
+            if waits[0].name not in self.history.hidden:
+                self._state.note_progress()
             with self.lock:
                 self.history.note_handled(name for each in waits for name in each.step._handled)
                 self.history.note_waits(waits, is_race=is_race)

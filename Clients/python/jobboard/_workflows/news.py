@@ -25,9 +25,6 @@ class News:
         """Of each step in the cluster's list."""
         return {step.name: offset for offset, step in enumerate(self._job.steps)}
 
-    def settled_steps(self) -> Iterator[Step]:
-        return self._settled_since() if self._history.is_format_5 else self._settled_waits()
-
     def _page(self, call: Call[Any]) -> tuple[list[Step], str | None]:
         """Its steps and its cursor. Trashing a job cancels its children, which its run must not take for their failure."""
         page = self._client._transport.run(call)
@@ -38,7 +35,7 @@ class News:
                 raise ClaimLost("its claim has ended")
         return steps, page["cursor"]
 
-    def _settled_since(self) -> Iterator[Step]:
+    def settled_steps(self) -> Iterator[Step]:
         order = self._history.order
         while True:
             steps, cursor = self._page(workflows.steps_settled_after(self._client._cluster, self._job, order.read))
@@ -47,15 +44,3 @@ class News:
                 order.read = step.order or order.read
             if cursor is None:
                 return
-
-    def _settled_waits(self) -> Iterator[Step]:
-        """Before format 5, all steps from the first pending one have to be read."""
-        pending = self._history.order.pending
-        offset = min((self.offsets.get(name, len(self.offsets)) for name in list(pending)), default=None)
-        while offset is not None:
-            steps, cursor = self._page(workflows.steps_page(self._client._cluster, self._job, str(offset)))
-            for number, step in enumerate(steps, offset):
-                self.offsets[step.name] = number
-                if step.name in pending and step.state not in ("pending", "reopened"):
-                    yield step
-            offset = None if cursor is None else int(cursor)

@@ -9,11 +9,10 @@ import time
 from collections.abc import Iterator
 
 from jobboard._core.calls import log
-from jobboard._guesses import tracebacks
-from jobboard._replay.final_errors import is_group, with_members
 from jobboard._tasks.run_state import RunState
 from jobboard._waits import Suspended
-from jobboard._workflows.step import StepCall, current_step
+from jobboard._workflows.running_step import current_step
+from jobboard._workflows.step import StepCall
 
 #: Seconds after a run's failure at which its open `astep`s are cancelled. They may be waiting for the part that has failed.
 #: A step that the task has given up gets as long.
@@ -23,9 +22,7 @@ _QUIET_WAIT = 5
 
 
 class OpenSteps:
-    #: The steps for whose locks the run is unwound. Its branches could go on, so the job is not suspended.
-    locked: list[StepCall] | None = None
-    #: The run also waits for the steps that were cancelled.
+    #: The run has ended, and also waits for the steps that the task has given up.
     _awaits_all = False
     _has_named_steps = False
 
@@ -41,17 +38,13 @@ class OpenSteps:
         pass
 
     async def __aexit__(self, _: object, error: BaseException | None, __: object) -> None:
-        """Keeps `Suspended` from a strict run's coroutine until the open steps have ended, since a `TaskGroup` cancels them."""
+        """Keeps `Suspended` from a coroutine until the open steps have ended, since a `TaskGroup` cancels them."""
         state = self._state
-        if state.rules.strict and isinstance(error, Suspended) and current_step(state) is None:
+        if isinstance(error, Suspended) and current_step(state) is None:
             import asyncio
 
             while self.is_any_awaited() and not state.is_lost:
                 await asyncio.sleep(0.01)
-
-    def is_stopped_by(self, errors: list[BaseException]) -> bool:
-        """Whether a run that was unwound for its locks has failed in one of the steps that needed them."""
-        return any(step.has_failed for step in self.locked or ()) and any(isinstance(each, Exception) for each in errors)
 
     def is_recording(self) -> bool:
         """Whether the result of a coroutine that was cancelled is on its way."""
@@ -70,23 +63,18 @@ class OpenSteps:
             log.warning(text, self._state.job.name, self._state.job.uuid, step.name, _STEP_GRACE)
         return not step.is_forgotten
 
-    def ending(self, error: BaseException) -> Iterator[float]:
+    def ending(self) -> Iterator[float]:
         """After an exception, yields pauses until the open steps have ended. The next run would do them a second time."""
         state = self._state
         state.has_failed = True
         began = time.monotonic()
-        is_strict = state.rules.strict
-        # A TaskGroup cancels its other tasks when one fails, which says nothing about their steps.
-        self._awaits_all = is_strict or (is_group(error) and not any(map(tracebacks.is_from_timeout, with_members(error))))
-        # Of several open steps, there is no telling which the task has waited for.
-        if len(steps := self.open()) == 1 and not is_strict and tracebacks.is_from_future(error):
-            steps[0].give_up()
+        self._awaits_all = True
         while steps := [step for step in list(self.calls.values()) if self._is_awaited(step)]:
             waited = time.monotonic() - began
             if waited > _QUIET_WAIT and not self._has_named_steps:
                 self._has_named_steps = True
                 text = "%s %s has ended, but stays claimed for its open steps: %s; the task's timeout limits that"
                 log.warning(text, state.job.name, state.job.uuid, ", ".join(repr(step.name) for step in steps[:5]))
-            for step in steps if state.is_lost or (waited > _STEP_GRACE and not (is_strict and state.is_suspending)) else ():
+            for step in steps if state.is_lost or (waited > _STEP_GRACE and not state.is_suspending) else ():
                 step.cancel()
             yield 0.02

@@ -17,7 +17,6 @@ from contextlib import suppress
 from typing import Any
 
 from jobboard._core.running import running
-from jobboard._guesses import coroutines as guess
 from jobboard._replay.versions import PREFIX
 from jobboard._replay.wait import Wait
 from jobboard._waits import Suspended
@@ -57,8 +56,6 @@ class Parking:
         self._run = run
         self._loop = asyncio.get_running_loop()
         self._order = run.journal.history.order
-        #: It doesn't look into coroutines, and gives those that are not in a step or wait a fixed time.
-        self._is_strict = run.state.rules.strict
         #: The run, or None in a thread that was started without its context.
         self._context = running.get()
         self._parked: dict[Any, _Parked] = {}
@@ -68,6 +65,8 @@ class Parking:
         self._ready: list[tuple[int, int, _Parked]] = []
         #: The coroutines in `replayed`, each with its `by_all`.
         self._behind: dict[_Parked, bool] = {}
+        #: The coroutines in `passed`, each with its gate.
+        self._gated: dict[_Parked, Wait] = {}
         self._arrivals = itertools.count()
         #: The first place in the order that has not been looked at.
         self._followed = len(self._order.names)
@@ -126,6 +125,16 @@ class Parking:
         finally:
             del self._behind[future]
 
+    async def passed(self, gate: Wait) -> None:
+        """Returns when the other branches have asked for the steps that keep the gate shut. It may raise `Suspended` instead."""
+        self._gated[future := _Parked(loop=self._loop)] = future.wait = gate
+        self._run.poller.open(gate)
+        try:
+            await self._park(future)
+        finally:
+            del self._gated[future]
+            self._run.poller.close(gate)
+
     async def _park(self, future: _Parked) -> None:
         self._parked[task := asyncio.current_task()] = future
         self._run.branches.active = time.monotonic()
@@ -150,6 +159,9 @@ class Parking:
         if run.state.is_suspending or run.state.has_returned:
             return self._unwind()
         self._follow()
+        for future, gate in self._gated.items():
+            if not (future.done() or gate.pending):
+                future.set_result(None)
         if self._is_held():
             if not run.has_work():
                 run.suspend()
@@ -186,9 +198,7 @@ class Parking:
         place, _, future = self._ready[0]
         if future.wait is None or place < self._order.claimed:
             return False
-        # Otherwise `asyncio.wait_for` could time out on a step that has succeeded, and only lacks its turn.
-        rest = self._run.rest_of_hold()
-        return rest > 0 and not self._has_time_limit(rest + _GAP_TIMEOUT)
+        return self._run.holds_waits()
 
     def _others(self) -> list[asyncio.Task[Any]]:
         return [task for task in self._run.branches.tasks(self._loop).difference(self._parked) if not task.done()]
@@ -196,12 +206,9 @@ class Parking:
     def _is_calm(self) -> bool:
         """Whether no branch can run before the next event from outside."""
         self._turns += 1
-        if (ready := getattr(self._loop, "_ready", None)) is not None:
-            # A callback has the context of the run that it is for. This is exact, and doesn't grow with the branches.
-            is_calm = not any(each._context.get(running) is self._context for each in ready.copy())
-        else:
-            self._calm = 0 if self._is_strict or any(map(guess.is_runnable, self._others())) else self._calm + 1
-            is_calm = self._calm > _TURNS
+        # A callback has the context of the run that it is for. This is exact, and doesn't grow with the branches.
+        ready = getattr(self._loop, "_ready", None)
+        is_calm = ready is not None and not any(each._context.get(running) is self._context for each in ready.copy())
         return is_calm or self._turns > _MAX_TURNS
 
     def _release(self, now: float) -> bool:
@@ -242,20 +249,11 @@ class Parking:
             self._gap_time -= now - self._gap_seen
         in_steps = {step.task for step in list(self._run.steps.calls.values()) if step.task and step.is_open}
         is_waiting = self._gap_time > 0 and self._may_any_ask([task for task in self._others() if task not in in_steps], now)
-        is_waiting = is_waiting and not self._has_time_limit(self._gap_time + _GAP_TIMEOUT)
         self._gap_seen = now if is_waiting else None
         return is_waiting
 
     def _may_any_ask(self, tasks: list[asyncio.Task[Any]], now: float) -> bool:
-        if self._is_strict:
-            return bool(tasks) and now - self._run.branches.active < self._run.quiet_time
-        return not all(map(guess.waits_for_tasks, tasks))
-
-    def _has_time_limit(self, seconds: float) -> bool:
-        """Whether a timeout of the run is due by then. Holding back a recorded step could make it expire."""
-        if self._is_strict:
-            return False
-        return any(each.get(running) is self._context for each in guess.timeouts_before(self._loop, self._loop.time() + seconds))
+        return bool(tasks) and now - self._run.branches.active < self._run.quiet_time
 
     def _lacks_place(self) -> bool:
         """Whether a branch waits only to learn when its step was settled."""
@@ -271,7 +269,7 @@ class Parking:
         if now - run.branches.active > _BRANCH_TIMEOUT:
             return True
         # If the event loop was held up, a branch may be on its way although its time is over.
-        return not self._may_any_ask(others := self._others(), now) and not (self._is_strict and others and not self._is_calm())
+        return not self._may_any_ask(others := self._others(), now) and (not others or self._is_calm())
 
     def _poll(self, now: float) -> None:
         def poll() -> None:

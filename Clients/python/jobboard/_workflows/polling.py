@@ -85,7 +85,7 @@ class Poller:
         """Seconds that a new child may take before a suspension is cheaper than keeping the claim."""
         journal = self._journal
         count = len(journal.history.steps)
-        if count < _MANY_STEPS or wait.kind != "child" or len(wait.new) != 1 or self._replay.growth(wait):
+        if count < _MANY_STEPS or wait.kind != "child" or len(wait.new) != 1 or self._replay.doubt(wait):
             return 0
         seconds = min(max(_REPLAYS * journal.replay_time, count * _FOR_EACH_STEP), _LONGEST_LINGER)
         return seconds if time.monotonic() - journal.began < _MAX_LINGERS * seconds else 0

@@ -102,7 +102,7 @@ class Requests:
     def _with_steps(self, wait: Wait | None, make: Callable[[NewWait], None]) -> Wait | None:
         if wait is None or not wait.new:
             return wait
-        handled = list(self._replay.history.raised) if self._state.rules.strict else ()
+        handled = list(self._replay.history.raised)
         try:
             for new in wait.new:
                 make(new)

@@ -7,7 +7,6 @@ import math
 import time
 from collections.abc import Iterable
 
-from jobboard._core.calls import log
 from jobboard._core.workflows import Suspend, SuspendForRace
 from jobboard._replay.wait import Wait
 from jobboard._rules import warn_once
@@ -16,17 +15,17 @@ from jobboard._workflows.branches import Branches
 from jobboard._workflows.journal import Journal
 from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.polling import Poller, in_requests
-from jobboard._workflows.step import woken_in
+from jobboard._workflows.running_step import woken_in
 from jobboard.errors import JobboardError
 
-#: The shares of a run's time limit between which `holds_waits` applies. A step may need a held branch, which then gets the rest.
+#: The shares of a job's `max_run` between which `holds_waits` applies. A step may need a held branch, which then gets the rest.
 _HOLD_FROM = 0.5
 _HOLD_UNTIL = 0.875
 #: The share after which an open step ends the hold. That step may last long, and the held branches need the time beside it.
 _OLD_STEP = 1 / 6
 #: Seconds after which a step beside a wait gets a warning about locks.
 _LONG_STEP = 60
-#: Seconds without a step after which a strict run takes its other branches to be waiting; and while a recorded wait is missing.
+#: Seconds without a step after which a run takes its other branches to be waiting; and while a recorded wait is missing.
 _QUIET = 0.25
 _LONG_QUIET = 2
 
@@ -79,7 +78,7 @@ class Suspender:
         """For how many more seconds waits may be held; 0 if they aren't."""
         state = self.state
         now = time.monotonic()
-        limit: float = min(filter(None, (not state.rules.strict and state.rules.timeout, state.job.max_run)), default=0)
+        limit = state.job.max_run
         if not (self._has_woken and limit and now - state.claimed >= _HOLD_FROM * limit):
             return 0
         steps = self.steps.open()
@@ -103,12 +102,6 @@ class Suspender:
             self._warn_at = math.inf
             fact = f"the step {steps[0].name!r} of {self.state.job.name} still runs beside the wait {waits[0].names[0]!r}"
             warn_once(f"{fact}; a branch keeps its locks while it waits, so if the step needs one, release it before the wait")
-
-    def unwind_for_locks(self) -> None:
-        text = "%s %s has steps that wait for locks, which a waiting thread may hold; it is unwound, and runs again"
-        log.warning(text, self.state.job.name, self.state.job.uuid)
-        self.steps.locked = self.steps.open()
-        self.state.is_suspending = True
 
     @property
     def _awaited(self) -> Iterable[Wait]:

@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Any
 
 from jobboard._replay.branch import Asking, Branch
 from jobboard._replay.wait import Wait
-from jobboard._rules import warn_once
 from jobboard._tasks.run_state import in_thread
 from jobboard._waits import Suspended
 from jobboard._workflows.requests import Requests
-from jobboard._workflows.step import begin_work, current_step
+from jobboard._workflows.running_step import current_step
+from jobboard._workflows.step import warn_of_older_code
 from jobboard._workflows.suspender import Suspender
 from jobboard._workflows.waiting_threads import WaitingThreads
 from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, TooLarge
@@ -69,25 +69,18 @@ class Waiting:
 
     def _ask(self, request: _Request, arguments: tuple[Any, ...], branch: Branch, *, may_defer: bool) -> Wait | None:
         self.check_outside_step("wait")
+        self._state.note_request(arguments[0])
         asking = Asking(branch, self._branches.has_company(branch), may_defer)
         wait: Wait | None = self.checked(request, self._requests, asking, *arguments)
-        self._note_border()
-        if wait is not None and wait.names and not wait.new:
-            self._journal.note_replayed()
-            if wait.is_outdated:
-                fact = f"{self._state.job.name} has changed a race in which jobs wait, and those keep its old members"
-                warn_once(f"{fact}; strict=True holds such jobs")
+        self._state.deadlines.restart()
+        self._journal.note_place(self._branches, branch)
         return wait
-
-    def _note_border(self) -> None:
-        if self._state.rules.strict:
-            self._state.deadlines.restart()
 
     def _prepare(self, wait: Wait) -> None:
         if wait.pending:
             self.check_claim(wait.names[0])
         if wait.new:
-            begin_work(self._state, self._journal, self._branches)
+            warn_of_older_code(self._journal, self._branches)
             self.checked(self._journal.admit_wait, wait)
 
     def _time_to_linger(self, wait: Wait, branch: Branch) -> float:
@@ -141,11 +134,17 @@ class Waiting:
             await self.aside(self.checked, self._journal.resolve, wait)
         return self._results(wait)
 
+    def pass_gate(self, gate: Wait, branch: Branch) -> None:
+        if branch.is_coroutine:
+            self._suspender.suspend(gate)
+            raise Suspended
+        self.threads.wait(gate)
+
     def _results(self, wait: Wait) -> list[Any]:
         # The branch could do nothing with a signal now, and `continue_with` gives back only those that were not received.
         if self._state.is_suspending:
             raise Suspended
-        self._note_border()
+        self._state.deadlines.restart()
         results: list[Any] = self.checked(self._journal.apply, wait.results)
         return results
 
@@ -174,14 +173,14 @@ class Waiting:
         await self._after_deferred()
 
     async def _after_deferred(self) -> None:
-        """In a strict run, a wait that was deferred may turn out to be a mismatch, after which nothing new begins."""
-        if self._state.rules.strict and self._parkings and (parking := self.parking()).has_deferred:
+        """A wait that was deferred may turn out to be a mismatch, after which nothing new begins."""
+        if self._parkings and (parking := self.parking()).has_deferred:
             await parking.replayed(by_all=True)
             if self._state.is_suspending:
                 raise Suspended
 
     async def turn_of(self, name: str, branch: Branch) -> None:
-        if self._journal.history.is_format_5 and not self._state.is_suspending and self._branches.has_company(branch):
+        if not self._state.is_suspending and self._branches.has_company(branch):
             await self.parking().turn_of(name)
 
     def let_threads_replay(self, branch: Branch) -> None:

@@ -8,7 +8,7 @@ from typing import Any, NoReturn
 
 from jobboard._core.endings import Abandon, Ending
 from jobboard._core.posts import NewJob
-from jobboard._core.workflows import Continue, HoldJob
+from jobboard._core.workflows import Continue
 from jobboard._members import Call, Member
 from jobboard._replay.branch import Branch
 from jobboard._rules import Exceptions, StepOptions
@@ -16,14 +16,15 @@ from jobboard._tasks.checkpoint import warn_of_transaction
 from jobboard._tasks.run_state import RunState
 from jobboard._waits import Suspended
 from jobboard._workflows.branches import Branches
+from jobboard._workflows.holds import HoldJob
 from jobboard._workflows.journal import Journal
 from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.requests import Requests
-from jobboard._workflows.step import StepCall, current_step
-from jobboard._workflows.strict_step import StrictStep
+from jobboard._workflows.running_step import current_step
+from jobboard._workflows.step import StepCall
 from jobboard._workflows.suspender import Suspender
 from jobboard._workflows.waiting import Waiting
-from jobboard.errors import InvalidArgument, TooLarge, Unsupported
+from jobboard.errors import InvalidArgument, TooLarge
 
 
 class Workflow:
@@ -36,37 +37,38 @@ class Workflow:
         self.job = state.job
         self.journal = journal
         self._versions = self.journal.replay.versions
-        self._branches = Branches(state.thread, state.tasks, state.rules.strict)
+        self._branches = Branches(state.thread, state.tasks, state.older_threads)
         self.suspender = Suspender(state, steps, self.journal, self._branches)
         self.waiting = Waiting(self.suspender)
         self._version_lock = threading.Lock()
 
     def _step_call(
-        self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, stand_in: bool, options: StepOptions
+        self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, options: StepOptions
     ) -> StepCall:
-        kind = StrictStep if self._state.rules.strict else StepCall
-        step = kind(self._state, self.journal, self._branches, self._steps.calls, name)
-        step.has_stand_in &= bool(stand_in)
+        step = StepCall(self._state, self.journal, self._branches, self._steps.calls, name)
         step.configure(function, returns, keep_on, options)
         return step
 
     def step(self, name: str, function: Callable[[], Any], *options: Any) -> Any:
         while True:
             with self._step_call(name, function, *options) as step:
-                if not (step.is_replayed or step.pause):
+                if step.is_due:
                     step.prepare()
                     step.record(step.call(function))
                     warn_of_transaction(self.job)
-                if step.pause is None:
+                if not (step.pause or step.gate):
                     return step.result()
-            self.waiting.wait(Requests.pause, step.pause)
+            if step.gate is not None:
+                self.waiting.pass_gate(step.gate, step.branch)
+            else:
+                self.waiting.wait(Requests.pause, step.pause)
 
     async def astep(self, name: str, function: Callable[[], Any], *options: Any) -> Any:
         import asyncio
 
         while True:
             with self._step_call(name, function, *options) as step:
-                if not (step.is_replayed or step.pause):
+                if step.is_due:
                     if not step.is_nested:
                         await self.waiting.after_replay(step.branch)
                     step.task = asyncio.current_task()
@@ -77,9 +79,12 @@ class Workflow:
                     result = await step.acall(function)
                     # The work is done, so a cancel must not keep it from being recorded.
                     await asyncio.shield(step.start_recording(result))
-            if step.pause is None:
+            if step.gate is not None:
+                await self.waiting.parking().passed(step.gate)
+            elif step.pause is not None:
+                await self.waiting.await_(Requests.pause, step.pause)
+            else:
                 break
-            await self.waiting.await_(Requests.pause, step.pause)
         if not step.is_nested:
             await self.waiting.turn_of(name, step.branch)
         return step.result()
@@ -113,12 +118,12 @@ class Workflow:
         if state.is_suspending and current_step(state) is None:
             raise Suspended
         self.waiting.check_claim(step)
-        state.note_step(False)
         answer = not self._versions.has_passed(branch)
-        with state.finals.marking((TooLarge, Unsupported)), self._version_lock:
+        with state.finals.marking(TooLarge), self._version_lock:
             if self._versions.find(step) is None:
                 try:
-                    journal.store(step, "done", answer, is_own=journal.admit_result(step))
+                    journal.admit_result(step)
+                    journal.store(step, "done", answer)
                 finally:
                     journal.apply(journal.history.room.release, step)
         return bool(self._versions.find(step))
@@ -149,20 +154,15 @@ class Workflow:
         try:
             return [self._state.app._result_of(job, plain) for job, plain in zip(jobs, results, strict=True)]
         except InvalidArgument as error:
-            self._state.refuse_record(str(error))
-            raise self._state.finals.mark(error) from None
+            self._state.hold(str(error))
 
     def interruption(self) -> Ending:
         """The ending of a run that `Suspended` has unwound."""
         if (reason := self._state.hold_reason or self.journal.replay.reason_to_hold()) is not None:
             return HoldJob(self.job, reason)
-        if self._state.is_leaving:
+        # A gate may have opened just as the run was unwound.
+        if self._state.is_leaving or any(wait.kind == "gate" for wait in self.journal.replay.awaited):
             return Abandon(self.job, unstarted=True)
-        if self._steps.locked is not None:
-            # Otherwise a step that always fails would be repeated without a limit.
-            failed = next((step.name for step in self._steps.locked if step.has_failed), None)
-            failure = None if failed is None else f"the step {failed!r} has failed while the task was unwound for its locks"
-            return Abandon(self.job, failure=failure, unstarted=failure is None)
         if self._successor is None:
             return self.suspender.ending()
         return Continue(self.job, self._successor._details, self.journal.replay.restart())

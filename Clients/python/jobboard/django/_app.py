@@ -17,7 +17,6 @@ from jobboard._core import values
 from jobboard._core.default_limit import MAX_FAILURES
 from jobboard._core.posts import NewJob
 from jobboard._core.security import Credentials
-from jobboard._guesses import definitions as guess
 from jobboard._rules import DEFAULT, Rules, with_hook
 from jobboard._tasks import keys
 from jobboard._workflows.context import Context
@@ -94,9 +93,9 @@ class DjangoApp(App):
         rules, options, run_after = rules_of(task, backend), job_options(options_of(task)), task.run_after
         # Not in validate_task, which Django calls before the task has its name.
         found = records.find_task(task.module_path)
-        if found is None or not guess.is_same_task(found.func, task.func):
+        if found is None or found.func is not task.func:
             raise InvalidTask(f"a worker looks for this task as {task.module_path}, which is something else; use @task there")
-        if found.func is task.func and (rules_of(found, backend), found.takes_context) != (rules, task.takes_context):
+        if (rules_of(found, backend), found.takes_context) != (rules, task.takes_context):
             raise InvalidTask(f"a worker would run {task.module_path} with the options that it has under that name")
         options["priority"] = records.priority(task.priority)
         if run_after is not None:

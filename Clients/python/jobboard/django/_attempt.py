@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import inspect
 import traceback
-from collections.abc import AsyncIterator, Awaitable, Iterator
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import asynccontextmanager, contextmanager
 from contextvars import ContextVar
 from typing import Any
@@ -21,6 +21,7 @@ from jobboard._tasks.arguments import arguments
 from jobboard._worker.failures import cause_of
 from jobboard._worker.logs import log
 from jobboard._workflows.context import Context
+from jobboard._workflows.holds import reason_to_hold
 from jobboard.django import _arguments, records
 from jobboard.errors import JobboardError
 
@@ -81,7 +82,17 @@ class Attempt:
 
     def _start(self) -> None:
         if not self._is_resumed:
-            task_started.send(type(self._backend), task_result=self._result)
+            self._send(task_started.send)
+
+    def _send(self, send: Callable[..., object]) -> None:
+        """Receivers may enqueue, also around a workflow, since a resumption doesn't call them again."""
+        if self._state.is_check:
+            return
+        self._state.is_outside_task = True
+        try:
+            send(type(self._backend), task_result=self._result)
+        finally:
+            self._state.is_outside_task = False
 
     def arguments(self) -> tuple[list[Any], dict[str, Any]]:
         # It rejects details that have no meaning.
@@ -106,8 +117,11 @@ class Attempt:
 
     def _fail(self, raised: BaseException) -> None:
         """Raises a `Failure` that names the exception's class, unless the run doesn't count as failed."""
+        raised = self._state.fatal or raised
         is_retried = isinstance(raised, Retry) and not (raised.failure or self._state.rules.at_most_once)
         if isinstance(raised, KeyboardInterrupt) or is_retried or self._state.is_lost or self._state.is_suspending:
+            return
+        if reason_to_hold(self._state, raised) is not None:
             return
         job, (cause, frames) = self._job, cause_of(raised, globals())
         error = TaskError(
@@ -124,7 +138,7 @@ class Attempt:
 
     def _finish(self, status: TaskResultStatus) -> None:
         records.update(self._result, status=status, finished_at=timezone.now())
-        task_finished.send_robust(type(self._backend), task_result=self._result)
+        self._send(task_finished.send_robust)
 
 
 @asynccontextmanager

@@ -91,7 +91,7 @@ class JobboardTask(_Base[_P, _R]):
 def _checked(function: Callable[..., Any], given: dict[str, Any], is_definition: bool) -> dict[str, Any]:
     """Options that can be kept, and used for many jobs."""
     options = dict(given)
-    for_runs = [name for name in RunOptions.__annotations__ if name != "strict"]
+    for_runs = RunOptions.__annotations__
     if unknown := options.keys() - {*_FOR_JOBS, *for_runs}:
         known = ", ".join([*_DEFAULTS, *for_runs, *_FOR_JOBS])
         raise TypeError(f"unknown option {min(unknown)!r}; the options of a Django task are {known}")

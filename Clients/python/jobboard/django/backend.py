@@ -50,11 +50,12 @@ class JobboardBackend(BaseTaskBackend):
     Django results and signals:
     - `status` is READY between attempts, RUNNING while the job is suspended, and FAILED once it is in the trash.
     - `attempts` counts all claims, including those that ended in `Retry` or a crash, but not those that were abandoned unstarted.
-      Resuming after a wait is no new attempt.
-    - `errors` has one for each failure. A timeout is a `TimeoutError`, and a crash or a cancel is a `jobboard.JobFailed`.
+      Resuming after a wait, or after a step's failed attempt, is no new attempt.
+    - `errors` has one for each failure of the task, but not for a step's attempts. A step's last error is a `StepFailed`, a
+      timeout is a `TimeoutError`, and a crash or a cancel is a `jobboard.JobFailed`.
     - Earlier attempts are read from the job's events. Once those are discarded, or in a worker without the role read, `errors`
       has only the last failure, and the times and `worker_ids` of earlier attempts are empty.
-    - `task_started` is sent for each attempt.
+    - `task_started` is sent for each attempt. Its receivers, and those of `task_finished`, may enqueue also for a workflow.
     - `task_finished` is sent for the last attempt, before the outcome is stored, but not after a timeout, a crash or a cancel.
     """
 

@@ -31,6 +31,8 @@ _STATUS = {
 #: The events that end an attempt.
 _ENDS = ("ABANDONED", "FAILED", "LEASE_EXPIRED", "TRASHED", "CONSUMED")
 _KEYS = {"args", "kwargs", "queue_name", "priority", "run_after"}
+#: A result that would be larger leaves out the arguments.
+_REPEATED_BYTES = 256 << 10
 
 
 def priority(number: int) -> str:
@@ -70,7 +72,7 @@ def _result_record(job: Job, value: Any) -> dict[str, Any]:
     """A complete job in memory has no details, so its result repeats them."""
     record = {key: each for key, each in _record(job.details).items() if key in _KEYS}
     record["return_value"] = value
-    if len(values.encode(record, "the return value")) > values.OLD_JSON_BYTES:
+    if len(values.encode(record, "the return value")) > _REPEATED_BYTES:
         record |= {"args": [], "kwargs": {}}
         values.encode(record, "the return value", values.JSON_BYTES)
     return record

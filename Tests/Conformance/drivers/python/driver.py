@@ -17,7 +17,7 @@ import jobboard
 import programs
 from jobboard.errors import StepFailed
 
-app = jobboard.App(sys.argv[1], timeout=int(os.environ.get("DRIVER_TIMEOUT_MS", 10_000)) / 1000, strict=programs.IS_STRICT)
+app = jobboard.App(sys.argv[1], timeout=int(os.environ.get("DRIVER_TIMEOUT_MS", 10_000)) / 1000)
 printing, workers, exits = threading.Lock(), [], queue.SimpleQueue()
 #: The fields of the library's models that HTTP calls something else.
 DURATIONS = ("lease", "max_run", "every", "jitter", "duration")

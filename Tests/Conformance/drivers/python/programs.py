@@ -12,7 +12,6 @@ from contextlib import suppress
 import jobboard
 from jobboard.errors import InvalidArgument, StepFailed
 
-IS_STRICT = os.environ.get("DRIVER_STRICT") == "1"
 _gates = {}
 _tries = Counter()
 
@@ -26,11 +25,7 @@ class Flaky(Exception):
 
 
 #: What a program can catch.
-FINAL = (StepFailed, TimeoutError, jobboard.JobFailed, Flaky)
-
-
-def refuse():
-    raise ConnectionError("a passing error")
+FINAL = (StepFailed, TimeoutError, jobboard.JobFailed)
 
 
 def open_gate(name, is_restored):
@@ -48,8 +43,8 @@ def rotated(items, turn):
 class Run:
     """What both interpreters share."""
 
-    #: Which of `first`, `continue`, `version`, `added`, `remedy` and `strict` it knows.
-    calls = ("first", "continue", "version", "added", "remedy", "strict")
+    #: Which of `first`, `continue`, `version` and `added` it knows.
+    calls = ("first", "continue", "version", "added")
 
     def __init__(self, task, say):
         self.task, self.say, self.run = task, say, jobboard.current()
@@ -82,7 +77,7 @@ class Run:
         return [given.get("was", given) if is_old else given for given in instructions]
 
     def step_options(self, given):
-        return {"keep_on": Declined} | ({"attempts": given["attempts"]} if IS_STRICT and "attempts" in given else {})
+        return {"keep_on": Declined, "attempts": given.get("attempts")}
 
     def children(self, given):
         """In this run's order, and by how much that is rotated."""
@@ -107,8 +102,6 @@ class Run:
         return is_old
 
     def begin_step(self, given):
-        if self.run.job.failures < given.get("fails", 0):
-            raise RuntimeError("a passing error")
         if _tries[given["at"]] < given.get("flaky", 0):
             self.fail(given, "flaky")
 
@@ -135,8 +128,6 @@ class Run:
     def after_error(self, given, error):
         if isinstance(error, StepFailed):
             self.note("saw", given, f"kept:{error.details['message']}")
-        elif isinstance(error, Flaky):
-            self.note("saw", given, f"kept:{error}")
         else:
             self.note("saw", given, "timed_out" if isinstance(error, TimeoutError) else "failed")
         if "catch" not in given:
@@ -181,11 +172,6 @@ class Threads(Run):
     def perform(self, given):
         run, name = self.run, given["name"]
         if given["do"] == "step":
-            if "remedy" in given:
-                try:
-                    return run.step(name, refuse)
-                except ConnectionError:
-                    self.block(given["remedy"])
             return run.step(name, lambda: self.work(given), **self.step_options(given))
         if given["do"] == "version":
             return str(int(run.version(name)))
@@ -265,11 +251,6 @@ class Coroutines(Run):
     async def perform(self, given):
         run, name = self.run, given["name"]
         if given["do"] == "step":
-            if "remedy" in given:
-                try:
-                    return await run.astep(name, refuse)
-                except ConnectionError:
-                    await self.block(given["remedy"])
             return await run.astep(name, lambda: self.work(given), **self.step_options(given))
         if given["do"] == "version":
             return str(int(await run.aversion(name)))

@@ -4,7 +4,7 @@
 # tasks.py; run it with: jobboard-worker tasks:app
 import jobboard
 
-app = jobboard.App(strict=True)
+app = jobboard.App()
 
 
 @app.task

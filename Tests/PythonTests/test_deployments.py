@@ -1,4 +1,4 @@
-"""Code that doesn't fit strict jobs: the check finds it, and if it is deployed anyway, it only holds them."""
+"""Code that doesn't fit its jobs: the check finds it, and if it is deployed anyway, it only holds them."""
 
 import asyncio
 import contextlib
@@ -10,13 +10,14 @@ import subprocess
 import jobboard
 import pytest
 from jobboard import Sleep, WaitFor, current
+from jobboard._tasks import run_state
 from jobboard.errors import Forbidden, InvalidArgument, StepFailed
 from jobboard.testing import find_program
 from workflow_support import STYLES, task
 
 
 def shop(effects, change=None, style="threads"):
-    app = jobboard.App(strict=True)
+    app = jobboard.App()
     label = app.task(name="label")(lambda: "label")
     refund = app.task(name="refund")(lambda **_: effects.append("refund"))
 
@@ -62,12 +63,12 @@ def test_a_misfit_is_found_by_the_check_and_holds_its_jobs_until_it_is_rolled_ba
 
 
 @pytest.mark.parametrize("change", ["signal", "type", "kind"])
-def test_no_sibling_starts_after_a_mismatch(strict_app, job_board, direct, change):
+def test_no_sibling_starts_after_a_mismatch(app, job_board, direct, change):
     direct.configure(first_backoff="1h", longest_backoff="1h")
-    handle = strict_app.task(name="order")(lambda: (current().step("charge", lambda: "paid"), current().wait_for("go"))).post()
-    job_board.run_until_idle(strict_app)
+    handle = app.task(name="order")(lambda: (current().step("charge", lambda: "paid"), current().wait_for("go"))).post()
+    job_board.run_until_idle(app)
     handle.signal("go")
-    new = jobboard.App(strict=True)
+    new = jobboard.App()
 
     @new.task
     async def order():
@@ -84,21 +85,21 @@ def test_no_sibling_starts_after_a_mismatch(strict_app, job_board, direct, chang
 
 
 @pytest.mark.parametrize("convert", [False, True])
-def test_details_that_no_longer_fit_hold_a_job_that_has_steps(strict_app, job_board, direct, convert):
-    handle = strict_app.task(name="order")(lambda number: current().wait_for("go")).post(1)
-    job_board.run_until_idle(strict_app)
+def test_details_that_no_longer_fit_hold_a_job_that_has_steps(app, job_board, direct, convert):
+    handle = app.task(name="order")(lambda number: current().wait_for("go")).post(1)
+    job_board.run_until_idle(app)
     handle.signal("go")
-    new = jobboard.App(strict=True, convert=convert)
+    new = jobboard.App(convert=convert)
     new.task(name="order")(lambda id: None)
     job_board.run_until_idle(new)
     assert "the details don't fit order" in direct.get(handle).held.reason
 
 
 @pytest.mark.parametrize("write", ["cancel", "post", "caught", "last"])
-def test_a_check_blocks_a_write_and_reports_the_job_if_that_cuts_its_replay_short(strict_app, job_board, direct, write):
-    handle = strict_app.task(name="order")(lambda: current().wait_for("go")).post()
-    job_board.run_until_idle(strict_app)
-    new = jobboard.App(strict=True)
+def test_a_check_blocks_a_write_and_reports_the_job_if_that_cuts_its_replay_short(app, job_board, direct, write):
+    handle = app.task(name="order")(lambda: current().wait_for("go")).post()
+    job_board.run_until_idle(app)
+    new = jobboard.App()
 
     @new.task
     def order():
@@ -114,13 +115,15 @@ def test_a_check_blocks_a_write_and_reports_the_job_if_that_cuts_its_replay_shor
 
     reasons = [each.reason for each in jobboard.Worker(new).check()]
     expected = "it writes outside a step, so the check has not come to the step 'go'"
+    if write == "post":
+        expected = f"every run of a workflow would repeat a post outside a step; {run_state._POST_ADVICE}"
     assert (reasons, [job.state for job in direct.jobs()]) == ([] if write == "last" else [expected], ["UNCLAIMED"])
 
 
-def test_what_a_task_leaves_running_cannot_write_after_its_check(strict_app, job_board, direct):
-    handle = strict_app.task(name="order")(lambda: current().wait_for("go")).post()
-    job_board.run_until_idle(strict_app)
-    new, left = jobboard.App(strict=True), []
+def test_what_a_task_leaves_running_cannot_write_after_its_check(app, job_board, direct):
+    handle = app.task(name="order")(lambda: current().wait_for("go")).post()
+    job_board.run_until_idle(app)
+    new, left = jobboard.App(), []
     new.task(name="order")(lambda: left.append(contextvars.copy_context()))
     jobboard.Worker(new).check()
     with pytest.raises(Forbidden, match="writes nothing"):
@@ -132,7 +135,7 @@ def test_the_command_checks_a_board_or_a_file(jobboard_node, job_board, project)
     job_board.run_until_idle(old)
     project.write("tasks.py", """
         import jobboard
-        app = jobboard.App(strict=True)
+        app = jobboard.App()
         app.task(name="order")(lambda number: jobboard.current().sleep("charge", 1))
     """)
     finding = f"{handle.uuid} order: the step 'charge' was recorded as a result, but is now a sleep\nchecked 1 job\n"
@@ -161,7 +164,7 @@ def test_an_error_is_a_finding_only_before_the_end_of_the_record(job_board, plac
             run.wait_for("go")
             assert crash != "end"
 
-        (app := jobboard.App(strict=True)).task(order)
+        (app := jobboard.App()).task(order)
         return app
 
     handle = (old := deployed(None)).tasks["order"].post()
@@ -172,7 +175,7 @@ def test_an_error_is_a_finding_only_before_the_end_of_the_record(job_board, plac
 
 
 @pytest.mark.parametrize("handled", [False, True])
-def test_a_recorded_error_is_a_finding_only_if_the_job_had_handled_it(strict_app, job_board, direct, handled):
+def test_a_recorded_error_is_a_finding_only_if_the_job_had_handled_it(app, job_board, direct, handled):
     def order():
         with contextlib.suppress(StepFailed):
             current().step("charge", decline)
@@ -181,11 +184,11 @@ def test_a_recorded_error_is_a_finding_only_if_the_job_had_handled_it(strict_app
     def decline():
         raise jobboard.Reject("declined")
 
-    handle = strict_app.task(order).post()
-    job_board.run_until_idle(strict_app)
+    handle = app.task(order).post()
+    job_board.run_until_idle(app)
     job = direct.get(handle)
     if not handled:
         # As if the wait were another branch's.
         job = dataclasses.replace(job, steps=tuple(dataclasses.replace(step, handled=False) for step in job.steps))
-    (new := jobboard.App(strict=True)).task(name="order")(lambda: current().step("charge", decline))
+    (new := jobboard.App()).task(name="order")(lambda: current().step("charge", decline))
     assert len(jobboard.Worker(new).check([job])) == handled

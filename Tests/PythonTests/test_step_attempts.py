@@ -1,4 +1,4 @@
-"""A strict task's steps: their errors, attempts and time limits, and a worker that stops between them."""
+"""A task's steps: their errors, attempts and time limits, and a worker that stops between them."""
 
 import asyncio
 import threading
@@ -32,10 +32,10 @@ def failing(times, error=Declined):
 
 
 @STYLES
-def test_a_task_sees_no_error_of_a_step_that_succeeds_in_the_end(strict_app, job_board, direct, style):
+def test_a_task_sees_no_error_of_a_step_that_succeeds_in_the_end(app, job_board, direct, style):
     ship, refunds = failing(2), []
 
-    @task(strict_app, style)
+    @task(app, style)
     async def order(calls):
         try:
             return await calls.step("ship", ship)
@@ -44,7 +44,7 @@ def test_a_task_sees_no_error_of_a_step_that_succeeds_in_the_end(strict_app, job
             raise
 
     handle = order.post()
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     assert (handle.result(0), refunds, handle.job.failures) == ("done", [], 0)
     *attempts, last = direct.steps(handle)
     assert [(step.attempt_of, step.value["message"]) for step in attempts] == [("ship", "try 1"), ("ship", "try 2")]
@@ -52,10 +52,10 @@ def test_a_task_sees_no_error_of_a_step_that_succeeds_in_the_end(strict_app, job
 
 
 @STYLES
-def test_every_run_gets_the_same_last_error_and_a_restore_keeps_it_once_it_is_handled(strict_app, job_board, direct, style):
+def test_every_run_gets_the_same_last_error_and_a_restore_keeps_it_once_it_is_handled(app, job_board, direct, style):
     ship, seen = failing(9), []
 
-    @task(strict_app, style)
+    @task(app, style)
     async def order(calls):
         try:
             await calls.step("ship", ship, attempts=2)
@@ -66,7 +66,7 @@ def test_every_run_gets_the_same_last_error_and_a_restore_keeps_it_once_it_is_ha
             raise
 
     handle = order.post()
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     details = {"type": "Declined", "message": "try 2", "details": {"code": "funds"}}
     assert seen == [("the step 'ship' has raised Declined: try 2", details, None, None)] * 2
     job = direct.get(handle)
@@ -75,10 +75,10 @@ def test_every_run_gets_the_same_last_error_and_a_restore_keeps_it_once_it_is_ha
         direct.restore(handle)
 
 
-def test_one_restore_repeats_all_failed_branches_with_all_their_attempts(strict_app, job_board, direct):
+def test_one_restore_repeats_all_failed_branches_with_all_their_attempts(app, job_board, direct):
     functions = [failing(3) for _ in range(3)]
 
-    @strict_app.task
+    @app.task
     async def order():
         steps = [current().astep(f"part {number}", each, attempts=2) for number, each in enumerate(functions)]
         for outcome in (outcomes := await asyncio.gather(*steps, return_exceptions=True)):
@@ -87,9 +87,9 @@ def test_one_restore_repeats_all_failed_branches_with_all_their_attempts(strict_
         return outcomes
 
     handle = order.post()
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     direct.restore(handle)
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     assert handle.result(0) == ["done"] * 3
 
 
@@ -105,16 +105,16 @@ def test_one_restore_repeats_all_failed_branches_with_all_their_attempts(strict_
         (Reject, {}, {}, 1),
     ],
 )
-def test_a_step_has_its_own_policy_or_the_tasks(strict_app, job_board, direct, error, of_task, of_step, calls):
+def test_a_step_has_its_own_policy_or_the_tasks(app, job_board, direct, error, of_task, of_step, calls):
     ship = failing(9, error)
-    handle = strict_app.task(name="order", **of_task)(lambda: current().step("ship", ship, **of_step)).post()
-    job_board.run_until_idle(strict_app)
+    handle = app.task(name="order", **of_task)(lambda: current().step("ship", ship, **of_step)).post()
+    job_board.run_until_idle(app)
     assert (direct.get(handle).state, states(direct, handle)["ship"], ship.calls) == ("TRASHED", "failed", calls)
 
 
 @pytest.mark.parametrize(("error", "options"), [(Declined, {"backoff": HOUR}), (lambda _: Retry(HOUR), {})])
 def test_a_backoff_holds_no_worker(timed_job_board, error, options):
-    app, ship = jobboard.App(strict=True), failing(1, error)
+    app, ship = jobboard.App(), failing(1, error)
     handle = app.task(name="order")(lambda: current().step("ship", ship, **options)).post()
     timed_job_board.advance(app, "50m")
     assert (timed_job_board.client.get(handle).suspended.step.name, ship.calls) == ("$attempt:ship:1", 1)
@@ -122,10 +122,10 @@ def test_a_backoff_holds_no_worker(timed_job_board, error, options):
     assert handle.result(0) == "done"
 
 
-def test_a_step_inside_another_fails_that_one_and_is_not_repeated_once_it_has_succeeded(strict_app, job_board):
+def test_a_step_inside_another_fails_that_one_and_is_not_repeated_once_it_has_succeeded(app, job_board):
     first, second = failing(0), failing(1)
 
-    @strict_app.task
+    @app.task
     async def order():
         run = current()
 
@@ -139,15 +139,15 @@ def test_a_step_inside_another_fails_that_one_and_is_not_repeated_once_it_has_su
         return (await asyncio.gather(run.astep("outer", outer), run.astep("beside", beside)))[0]
 
     handle = order.post()
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     assert (handle.result(0), first.calls, handle.job.claims) == (["done", "done"], 1, 1)
 
 
 @pytest.mark.parametrize("attempts", [1, 2])
-def test_a_failed_attempt_ends_after_its_inner_steps_and_starts_no_more_of_them(strict_app, job_board, attempts):
+def test_a_failed_attempt_ends_after_its_inner_steps_and_starts_no_more_of_them(app, job_board, attempts):
     card, events = failing(1), []
 
-    @strict_app.task
+    @app.task
     async def order():
         run = current()
 
@@ -172,15 +172,15 @@ def test_a_failed_attempt_ends_after_its_inner_steps_and_starts_no_more_of_them(
             await run.astep("refund", lambda: events.append("refund"))
 
     handle = order.post()
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     assert (handle.result(0), events) == (None, ["attempt", "pack", *(["refund"] if attempts == 1 else ["attempt", "ship"])])
 
 
-def test_a_step_does_not_start_if_the_worker_stops_while_an_error_is_marked_as_handled(strict_app, direct, monkeypatch):
+def test_a_step_does_not_start_if_the_worker_stops_while_an_error_is_marked_as_handled(app, direct, monkeypatch):
     record, refund = Journal.record_handled, failing(0)
     monkeypatch.setattr(Journal, "record_handled", lambda journal: (record(journal), worker.stop()))
 
-    @strict_app.task
+    @app.task
     def order():
         try:
             current().step("ship", failing(1), attempts=1)
@@ -188,23 +188,14 @@ def test_a_step_does_not_start_if_the_worker_stops_while_an_error_is_marked_as_h
             current().step("refund", refund)
 
     handle = order.post()
-    (worker := jobboard.Worker(strict_app)).run()
+    (worker := jobboard.Worker(app)).run()
     job = direct.get(handle)
     assert (job.state, job.failures, refund.calls) == ("UNCLAIMED", 0, 0)
 
 
-def test_the_options_of_a_step_need_strict(app, job_board):
-    ship = failing(0)
-    handle = app.task(name="order")(lambda: current().step("ship", ship, attempts=2)).post()
-    job_board.run_until_idle(app)
-    with pytest.raises(jobboard.JobFailed, match="needs strict=True"):
-        handle.result(0)
-    assert ship.calls == 0
-
-
 @STYLES
-def test_a_step_that_stops_at_its_timeout_has_failed_and_a_late_success_is_recorded(strict_app, job_board, direct, style):
-    @task(strict_app, style)
+def test_a_step_that_stops_at_its_timeout_has_failed_and_a_late_success_is_recorded(app, job_board, direct, style):
+    @task(app, style)
     async def order(calls):
         def late():
             time.sleep(0.2)
@@ -216,12 +207,12 @@ def test_a_step_that_stops_at_its_timeout_has_failed_and_a_late_success_is_recor
         return await calls.step("late", late if style == "threads" else lambda: asyncio.to_thread(late), timeout=0.05)
 
     handle = order.post()
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     assert (handle.result(0), list(states(direct, handle))) == ("late", ["$attempt:stops:1", "stops", "late"])
 
 
-def test_the_tasks_timeout_limits_the_code_between_steps_but_not_the_run(strict_app, job_board, direct):
-    @strict_app.task(timeout=0.2, max_failures=1)
+def test_the_tasks_timeout_limits_the_code_between_steps_but_not_the_run(app, job_board, direct):
+    @app.task(timeout=0.2, max_failures=1)
     def order():
         run = current()
         run.step("slow", lambda: time.sleep(0.5), timeout=HOUR)
@@ -229,29 +220,29 @@ def test_the_tasks_timeout_limits_the_code_between_steps_but_not_the_run(strict_
 
     handle = order.post()
     assert handle.job.max_run is None
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     assert "exceeded its timeout" in direct.get(handle).last_failure
     assert states(direct, handle) == {"slow": "done"}
 
 
-def test_a_step_that_never_returns_holds_its_job(strict_app, direct, monkeypatch):
+def test_a_step_that_never_returns_holds_its_job(app, direct, monkeypatch):
     monkeypatch.setattr("jobboard._tasks.deadlines.STEP_CLEANUP", 0.1)
     direct.configure(first_backoff=HOUR, longest_backoff=HOUR)
     released = threading.Event()
-    handle = strict_app.task(name="order")(lambda: current().step("ship", released.wait, timeout=0.05)).post()
-    jobboard.Worker(strict_app, until_idle=0).run()
+    handle = app.task(name="order")(lambda: current().step("ship", released.wait, timeout=0.05)).post()
+    jobboard.Worker(app, until_idle=0).run()
     job = direct.get(handle)
     released.set()
     assert (job.held.reason, job.failures) == ("the step 'ship' has not returned 0.1 s after its timeout", 0)
 
 
 @pytest.mark.parametrize("style", ["threads", "asyncio", "group"])
-def test_a_stopping_worker_records_its_open_steps_and_starts_no_other(strict_app, direct, style):
+def test_a_stopping_worker_records_its_open_steps_and_starts_no_other(app, direct, style):
     if style == "group" and not hasattr(asyncio, "TaskGroup"):
         pytest.skip("it needs Python 3.11")
     began = threading.Event()
 
-    @task(strict_app, style)
+    @task(app, style)
     async def order(calls):
         async def chain():
             await calls.blocking("first", lambda: (began.wait(TIMEOUT), worker.stop()))
@@ -264,7 +255,7 @@ def test_a_stopping_worker_records_its_open_steps_and_starts_no_other(strict_app
             return group.create_task(chain()), group.create_task(slow)
 
     handle = order.post()
-    (worker := jobboard.Worker(strict_app)).run()
+    (worker := jobboard.Worker(app)).run()
     job = direct.get(handle)
     assert (job.state, job.failures, states(direct, job)) == ("UNCLAIMED", 0, {"first": "done", "slow": "done"})
 
@@ -273,7 +264,7 @@ def test_a_stopping_worker_records_its_open_steps_and_starts_no_other(strict_app
 def test_an_isolated_step_is_interrupted_at_its_timeout_and_ends_at_a_border_when_the_worker_stops(project, direct):
     project.write("tasks.py", """
         import time, jobboard
-        app = jobboard.App(strict=True)
+        app = jobboard.App()
 
         @app.task(isolated=True)
         def order():
@@ -293,9 +284,8 @@ def test_an_isolated_step_is_interrupted_at_its_timeout_and_ends_at_a_border_whe
     assert (job.state, job.failures, job.steps[0].value["type"]) == ("UNCLAIMED", 0, "TimeoutError")
 
 
-@pytest.mark.parametrize("strict", [True, False])
-def test_a_cancel_during_a_step_is_logged_in_one_line_and_keeps_the_result(app, job_board, direct, caplog, strict):
-    @app.task(strict=strict, on_trash=jobboard.NewJob("undo"))
+def test_a_cancel_during_a_step_is_logged_in_one_line_and_keeps_the_result(app, job_board, direct, caplog):
+    @app.task(on_trash=jobboard.NewJob("undo"))
     def order():
         current().step("charge", lambda: direct.cancel(current().job).state)
 

@@ -1,4 +1,4 @@
-"""A new wait must not replace the one that a strict job is in, whose signal would be lost."""
+"""A new wait must not replace the one that a job is in, whose signal would be lost."""
 
 import asyncio
 import time
@@ -13,7 +13,7 @@ from workflow_support import STYLES, task
 @pytest.mark.parametrize(("has_new_step", "deposits"), [(True, [10]), (False, [10, 20]), (True, [10, 20])])
 def test_a_replaced_wait_holds_its_job_at_every_offer(job_board, direct, style, has_new_step, deposits):
     direct.configure(first_backoff="1h", longest_backoff="1h")
-    old, new = jobboard.App(strict=True), jobboard.App(strict=True)
+    old, new = jobboard.App(), jobboard.App()
     handle = old.task(name="account")(lambda: [current().wait_for("deposit") for _ in deposits]).post()
     job_board.run_until_idle(old)
 
@@ -34,10 +34,10 @@ def test_a_replaced_wait_holds_its_job_at_every_offer(job_board, direct, style, 
 
 
 @STYLES
-def test_a_wait_takes_its_signal_once_a_slow_branch_has_asked_for_the_recorded_one(strict_app, job_board, direct, style):
+def test_a_wait_takes_its_signal_once_a_slow_branch_has_asked_for_the_recorded_one(app, job_board, direct, style):
     delay, booked = 0, []
 
-    @task(strict_app, style)
+    @task(app, style)
     async def account(calls):
         async def slow():
             await asyncio.sleep(delay) if style == "asyncio" else time.sleep(delay)
@@ -52,18 +52,18 @@ def test_a_wait_takes_its_signal_once_a_slow_branch_has_asked_for_the_recorded_o
         await calls.together(fast(), slow())
 
     handle = account.post()
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     handle.signal("deposit", 10)
     handle.signal("open")
     delay = 0.4
-    job_board.run_until_idle(strict_app)
+    job_board.run_until_idle(app)
     assert (booked, direct.get(handle).held) == ([10], None)
 
 
-def test_a_check_does_not_miss_a_wait_behind_a_new_step(strict_app, job_board):
-    strict_app.task(name="account")(lambda: current().wait_for("close")).post()
-    job_board.run_until_idle(strict_app)
-    new = jobboard.App(strict=True)
+def test_a_check_does_not_miss_a_wait_behind_a_new_step(app, job_board):
+    app.task(name="account")(lambda: current().wait_for("close")).post()
+    job_board.run_until_idle(app)
+    new = jobboard.App()
 
     @new.task
     async def account():

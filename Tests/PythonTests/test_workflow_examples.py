@@ -25,7 +25,7 @@ def example(text, **names):
 
 
 def test_the_examples_of_backoffs_keys_payments_and_searches(job_board, direct):
-    app = jobboard.App(strict=True)
+    app = jobboard.App()
     example("def notify(", app=app)
     assert [app.tasks[name]._rules.delay(1, OSError()) for name in ("notify", "sync")] == [300, 20]
     reindex = example("def reindex(", app=app)["reindex"]
@@ -40,7 +40,7 @@ def test_the_examples_of_backoffs_keys_payments_and_searches(job_board, direct):
 
 
 def test_a_late_answer_does_not_approve_the_next_action(timed_job_board):
-    app, asked, done = jobboard.App(strict=True), {}, []
+    app, asked, done = jobboard.App(), {}, []
     names = example("def review(", app=app, jobboard=jobboard, ask=asked.__setitem__, perform=done.append)
     handle = names["review"].post(["delete", "deploy", "restart"])
     timed_job_board.advance(app, "25h")
