@@ -25,9 +25,6 @@ OMITTED = {
 
 #: Behaviour that isn't shared. The tests expect the difference.
 BEHAVIOUR = {
-    "python": {
-        "posts without exchanges": "it has the plain routes too, for proxies that refuse exchanges",
-    },
     "swift": {
         "speaks no HTTP": "it has the binary protocol, so its own tests play an older cluster",
         "reads no durations": "it takes a Duration",

@@ -40,30 +40,30 @@ def start_with(start, secure, proxy, role):
     return start(secure, JOBBOARD_URL=proxy.url, **files)
 
 
-def check_worker(worker):
+def returned_job(worker):
+    """Posts a job, and returns it once the worker has stopped without starting it."""
     uuid = worker.board.post(job("echo"))
     error = worker.failure_of_work()
     assert error["code"] == "unsupported" and error["message"].endswith(TOO_OLD) and "\n" not in error["message"]
     found = worker.board.get(uuid)
-    assert (found["state"], found["claims"], found["failures"], worker.printed("started", uuid)) == ("UNCLAIMED", 0, 0, [])
+    assert (found["state"], found["failures"], found["lost_claims"], worker.printed("started", uuid)) == ("UNCLAIMED", 0, 0, [])
+    return found
 
 
 @together
 def test_a_worker_gives_back_a_job_without_the_rules_and_stops(start, secure, older):
-    check_worker(start_with(start, secure, older, "work"))
+    assert returned_job(start_with(start, secure, older, "work"))["claims"] == 0
 
 
 @together
 def test_a_worker_stops_without_exchanges(start, secure, oldest):
-    check_worker(start_with(start, secure, oldest, "work"))
+    """A claim may count, since the worker can then give it back only by closing its session."""
+    assert returned_job(start_with(start, secure, oldest, "work"))["claims"] <= 1
 
 
 @together
 def test_a_post_is_refused_without_exchanges(start, secure, oldest):
     client = start_with(start, secure, oldest, "post")
-    if differs(start.language, "posts without exchanges"):
-        assert [client.post(job("echo"))] == client.board.posts()
-        return
     error = client.refusal("post", jobs=[job("echo")])
     assert (error.code, error.outcome, client.board.posts()) == ("unsupported", "not_applied", [])
     assert error.message.endswith(TOO_OLD) and "\n" not in error.message

@@ -142,7 +142,16 @@ async function work(
   { timeout, ...options }: { timeout?: string; untilIdle?: number } = {},
 ) {
   const [asked, stop] = [[] as string[], new AbortController()];
-  const job = { uuid: randomUUID(), board: "default", name: "job", fence: 1, details: null, claims: 1, failures: 0 };
+  const job = {
+    uuid: randomUUID(),
+    board: "default",
+    name: "job",
+    fence: 1,
+    details: null,
+    claims: 1,
+    failures: 0,
+    steps_version: 3,
+  };
   const answer: Answerer = async (body, path, _request, response) => {
     if (path === "/v1/sessions") return [201, { token: "token" }];
     if (path === "/v1/claim") {
