@@ -111,9 +111,10 @@ def test_tasks_with_a_rate_start_beside_a_long_task_and_fill_the_pool(shop, pool
         pytest.importorskip(pool)
     shop.worker(pool=pool, concurrency=3).ready()
     block(shop, 1)
-    block(shop, 2, jobboard_group="api:7")
-    task = shop.send("mark", jobboard_group="api:7")
-    wait_for(lambda: "ABANDONED" in events(shop, task), "its return from the full pool")
+    tasks = [*block(shop, 2, jobboard_group="api:7"), shop.send("mark", jobboard_group="api:7")]
+    # If a slow machine has made it return an earlier one, the full worker doesn't even claim the last.
+    wait_for(lambda: any("ABANDONED" in events(shop, task) for task in tasks), "a return from the full pool")
+    assert not shop.runs(tasks[-1])
 
 
 @pytest.mark.parametrize(("pool", "limits"), [("prefork", "2,0"), ("gevent", "2,1")])
