@@ -1,15 +1,12 @@
 """Jobs that the package of 0.6.0 has left. It sent defaults of models that are left out today."""
 
-import subprocess
-from pathlib import Path
-
 import pytest
 from jobboard import NewJob
 from jobboard._core import digests, omissions
 from jobboard._replay.sent_defaults import SentDefaults
 from jobboard.models import Step
+from ReleasedTests.releases import commit_of, unpack
 
-RELEASE = "9bbd274c"
 PROGRAM = """
     import os, sys, jobboard, pydantic
     from jobboard import Call, Sleep, current
@@ -87,9 +84,8 @@ PROGRAM = """
 @pytest.fixture(scope="module")
 def release(tmp_path_factory):
     folder = tmp_path_factory.mktemp("release")
-    archive = subprocess.check_output(["git", "archive", f"{RELEASE}:Clients/python", "jobboard"], cwd=Path(__file__).parents[2])
-    subprocess.run(["tar", "-x"], input=archive, cwd=folder, check=True)
-    return str(folder)
+    unpack(commit_of("0.6.0"), folder, "Clients/python/jobboard")
+    return str(folder / "Clients/python")
 
 
 def run(project, *arguments, **variables):
