@@ -16,7 +16,7 @@ ELSEWHERE = {
     "_core": "_integrations _opentelemetry _sentry",
     "_replay": "_members",
     "_http": "_client _async_client",
-    "_tasks": "_rules _convert _context _handle _waits",
+    "_tasks": "_rules _convert _context _handle",
     "_workflows": "_app",
     "_worker": "_cli __init__ __main__",
     "frameworks": "celery django testing pytest_plugin _nodes",

@@ -17,18 +17,17 @@ if TYPE_CHECKING:
     from jobboard._app import App, Task
     from jobboard._async_client import AsyncClient as AsyncClient
     from jobboard._async_client import AsyncSession as AsyncSession
-    from jobboard._context import Reject, Retry
+    from jobboard._context import Reject, Retry, Suspended
     from jobboard._handle import JobHandle
     from jobboard._members import Call, Sleep, WaitFor
     from jobboard._rules import Backoff, StepOptions, TaskOptions
-    from jobboard._waits import Suspended
     from jobboard._worker.worker import Worker
     from jobboard._workflows.context import Context, current
 else:
 
     def __getattr__(name: str) -> Any:
         # aiohttp is optional, and a program that only needs the client should start quickly.
-        tasks = ("_members", "_rules", "_waits", "_context", "_workflows.context", "_handle", "_app", "_worker.worker")
+        tasks = ("_members", "_rules", "_context", "_workflows.context", "_handle", "_app", "_worker.worker")
         for module in ("_async_client",) if name in ("AsyncClient", "AsyncSession") else tasks if name in __all__ else ():
             if name in (names := vars(import_module(f"jobboard.{module}"))):
                 return globals().setdefault(name, names[name])

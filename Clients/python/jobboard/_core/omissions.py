@@ -54,6 +54,6 @@ def restore(details: Any, omissions: tuple[Omission, ...], fields: Container[Fie
         if field in fields:
             model = details
             for key in path:
-                model = model[key] if isinstance(model, list) else model.get(key, {})
+                model = model.get(key, {}) if isinstance(model, dict) else model[key]
             model.setdefault(field[1], dict(value) if isinstance(value, dict) else value)
     return details

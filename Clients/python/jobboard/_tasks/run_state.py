@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from typing import Any, NoReturn, ParamSpec, Protocol, TypeVar
 
 from jobboard._client import Client, Session
-from jobboard._context import Retry
+from jobboard._context import Retry, Suspended
 from jobboard._core import calls, claims
 from jobboard._core.default_limit import counted_failures
 from jobboard._core.posts import NewJob
@@ -20,7 +20,6 @@ from jobboard._rules import DEFAULT, warn_of_refusal
 from jobboard._tasks.checkpoint import Checkpoint
 from jobboard._tasks.deadlines import Deadline, Deadlines
 from jobboard._tasks.lazy import Lazy
-from jobboard._waits import Suspended
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, ReadOnly
 from jobboard.models import Job
 

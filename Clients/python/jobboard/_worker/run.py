@@ -16,13 +16,13 @@ from typing import TYPE_CHECKING, Any
 
 from jobboard import _convert, _integrations
 from jobboard._app import App
+from jobboard._context import Suspended
 from jobboard._core.endings import Abandon, Consume, Ending
 from jobboard._core.running import running
 from jobboard._replay.final_errors import steps_behind
 from jobboard._rules import DEFAULT, warn_once
 from jobboard._tasks import deadlines
 from jobboard._tasks.run_state import UNKNOWN_DELAY, in_thread
-from jobboard._waits import Suspended
 from jobboard._worker import crashes, failures, once, outcomes, stacks, workflows
 from jobboard._worker.logs import log
 from jobboard._workflows.context import Context

@@ -8,9 +8,9 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator
 
+from jobboard._context import Suspended
 from jobboard._core.calls import log
 from jobboard._tasks.run_state import RunState
-from jobboard._waits import Suspended
 from jobboard._workflows.running_step import current_step
 from jobboard._workflows.step import StepCall
 

@@ -16,10 +16,10 @@ import time
 from contextlib import suppress
 from typing import Any
 
+from jobboard._context import Suspended
 from jobboard._core.running import running
 from jobboard._replay.versions import PREFIX
 from jobboard._replay.wait import Wait
-from jobboard._waits import Suspended
 from jobboard._workflows.suspender import Suspender
 
 #: Seconds that a branch may spend between steps. After that it is taken for a background task, which never ends.
@@ -127,7 +127,8 @@ class Parking:
 
     async def passed(self, gate: Wait) -> None:
         """Returns when the other branches have asked for the steps that keep the gate shut. It may raise `Suspended` instead."""
-        self._gated[future := _Parked(loop=self._loop)] = future.wait = gate
+        future = _Parked(loop=self._loop)
+        self._gated[future] = future.wait = gate
         self._run.poller.open(gate)
         try:
             await self._park(future)

@@ -11,9 +11,9 @@ from collections.abc import Callable, Iterator, Sequence
 from contextvars import ContextVar
 from typing import Any
 
+from jobboard._context import Suspended
 from jobboard._tasks.deadlines import STEP_CLEANUP
 from jobboard._tasks.run_state import RunState
-from jobboard._waits import Suspended
 
 running_step: ContextVar[RunningStep | None] = ContextVar("jobboard_step", default=None)
 #: The run in which a wait of this branch has ended without a suspension.

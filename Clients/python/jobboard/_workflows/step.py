@@ -12,7 +12,7 @@ from contextlib import suppress
 from typing import Any
 
 from jobboard import _convert
-from jobboard._context import Retry
+from jobboard._context import Retry, Suspended
 from jobboard._core import values
 from jobboard._core.calls import log
 from jobboard._core.default_limit import MAX_FAILURES
@@ -23,7 +23,6 @@ from jobboard._replay.history import value_of
 from jobboard._replay.wait import Wait
 from jobboard._rules import Exceptions, Rules, StepOptions, classes
 from jobboard._tasks.run_state import RunState
-from jobboard._waits import Suspended
 from jobboard._workflows import recorder, step_errors
 from jobboard._workflows.branches import Branches
 from jobboard._workflows.journal import Journal

@@ -7,10 +7,10 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
+from jobboard._context import Suspended
 from jobboard._replay.branch import Asking, Branch
 from jobboard._replay.wait import Wait
 from jobboard._tasks.run_state import in_thread
-from jobboard._waits import Suspended
 from jobboard._workflows.requests import Requests
 from jobboard._workflows.running_step import current_step
 from jobboard._workflows.step import warn_of_older_code

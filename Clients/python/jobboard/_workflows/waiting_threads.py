@@ -8,8 +8,8 @@ from __future__ import annotations
 import threading
 import time
 
+from jobboard._context import Suspended
 from jobboard._replay.wait import Wait
-from jobboard._waits import Suspended
 from jobboard._workflows.suspender import Suspender
 from jobboard.errors import ClaimLost
 

@@ -6,6 +6,7 @@ import threading
 from collections.abc import Callable
 from typing import Any, NoReturn
 
+from jobboard._context import Suspended
 from jobboard._core.endings import Abandon, Ending
 from jobboard._core.posts import NewJob
 from jobboard._core.workflows import Continue
@@ -14,7 +15,6 @@ from jobboard._replay.branch import Branch
 from jobboard._rules import Exceptions, StepOptions
 from jobboard._tasks.checkpoint import warn_of_transaction
 from jobboard._tasks.run_state import RunState
-from jobboard._waits import Suspended
 from jobboard._workflows.branches import Branches
 from jobboard._workflows.holds import HoldJob
 from jobboard._workflows.journal import Journal

@@ -10,13 +10,13 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, Literal, ParamSpec,
 
 from django.tasks import base
 from django.tasks.exceptions import InvalidTask
-from jobboard._app import TaskSchedule
 from jobboard._client import Client
 from jobboard._core import values
 from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob
 from jobboard._rules import Rules, RunOptions, checked
 from jobboard._tasks import keys
+from jobboard._tasks.schedules import TaskSchedule
 from jobboard.django._app import DjangoApp
 from jobboard.django._arguments import job_options, signature_of
 
