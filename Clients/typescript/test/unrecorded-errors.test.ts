@@ -133,7 +133,7 @@ test("a kept error has its stored attributes as details, and an explicit reject 
   assert.deepEqual(seen, [{ step: "card", type: "Declined", message: "no", details: value.attributes }, false]);
 });
 
-test("a post between steps and an invalid name hold the job, even if the handler catches errors", async () => {
+test("a post between steps, an invalid name and an unknown option hold the job, even if the handler catches errors", async () => {
   const { app, effects, step, deploy, begun, held } = shop();
   const job = await begun("reserve");
   const after = (mistake: (run: Run) => Promise<unknown>) => async (run: Run) => {
@@ -150,6 +150,11 @@ test("a post between steps and an invalid name hold the job, even if the handler
     {},
   );
   await held(job, /a step's name must be/);
+  deploy(
+    after((run) => run.step("card", () => 1, { replayCause: false } as object)),
+    {},
+  );
+  await held(job, /unknown option "replayCause"/);
   assert.deepEqual([effects, await app.count()], [[], 1]);
 });
 

@@ -5,6 +5,7 @@ import { delays, timeLimit } from "../rules.js";
 import type { StepOptions } from "../run.js";
 import { invalid, isFinal } from "../values/error.js";
 import { checkKeys, shown } from "../values/text.js";
+import { withMisuses } from "./core/step-errors.js";
 import type { Host } from "./host.js";
 
 const ATTEMPTS = 20;
@@ -19,7 +20,7 @@ export interface StepPolicy {
 /** Checks a step's options. */
 export function policyOf(options: StepOptions, host: Host): StepPolicy {
   const { rules, claimed } = host;
-  checkKeys(options, OPTIONS);
+  withMisuses(() => checkKeys(options, OPTIONS));
   const { attempts = claimed.max_failures || ATTEMPTS, backoff, keepIf, retryIf = rules.retryIf } = options;
   if (!Number.isSafeInteger(attempts) || attempts < 1) throw invalid(`attempts must be 1 or more; got ${shown(attempts)}`);
   if (retryIf !== undefined && typeof retryIf !== "function") throw invalid(`retryIf must be a function; got ${shown(retryIf)}`);

@@ -26,13 +26,16 @@ export function misuse(error: Error): Error {
   return final(error);
 }
 
-export function checkedStepName(name: string, what = "a step's name"): string {
+/** Marks whatever `check` throws as a misuse. */
+export function withMisuses<T>(check: () => T): T {
   try {
-    return checkedName(name, what);
+    return check();
   } catch (error) {
     throw misuse(error as Error);
   }
 }
+
+export const checkedStepName = (name: string, what = "a step's name"): string => withMisuses(() => checkedName(name, what));
 
 /** An error, its causes and the members of its groups. */
 function errorsBehind(thrown: unknown): Error[] {
