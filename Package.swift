@@ -71,7 +71,6 @@ var package = Package(
         .library(name: "Jobboard", targets: ["Jobboard"]),
         .library(name: "JobboardTLS", targets: ["JobboardTLS"]),
         .library(name: "JobboardTesting", targets: ["JobboardTesting"]),
-        .library(name: "JobboardClient", targets: ["JobboardClient"]),
     ],
     // SwiftPM applies all these ranges to an app that uses the library, so each starts at the first version with the API that we
     // call. Our scripts build with the versions in Deploy/tested-versions.txt.
@@ -145,11 +144,6 @@ package.targets += layer(
         node + ["CommandSupport", "Jobboard", "NodeServer", "ProcessHarness", "Simulation", "Transport", "TransportTLS"]
             + [argumentParser, embedded, http1, logging, lifecycle, signals] + nio))
 
-// Deprecated forms that keep programs of earlier releases working.
-package.targets += layer(
-    "Compatibility",
-    module("JobboardClient", ["BoardRules", "Jobboard", logging, lifecycle] + nio))
-
 package.targets += [
     // The README's program, so that it stays correct; outside the repository it is a package of its own.
     .executableTarget(
@@ -193,7 +187,7 @@ package.targets += [
     tests(
         "ClusterTests",
         ["CommandSupport", "JobboardCLI", "JobboardLab", "Jobboard", "JobboardTesting", "ProcessHarness", "WireFormat"]
-            + ["CleanStart", "ManualTabs", "ReleasedHelloJobboard"] + nio),
+            + ["CleanStart", "ManualTabs"] + nio),
     // All tests are one executable, so linking it once is enough.
     .target(name: "CleanStart", path: "Tests/CleanStart"),
     .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: rules),
@@ -201,20 +195,6 @@ package.targets += [
     .executableTarget(
         name: "ManualTabs", dependencies: ["Jobboard"], path: "Tests/ManualTests/programs/swift", packageAccess: false,
         swiftSettings: rules),
-]
-
-/// For code that uses deprecated forms on purpose. SwiftPM has no setting that silences one group of warnings, and it allows
-/// unsafe flags in targets that no product contains.
-let withoutWarnings: [SwiftSetting] = [.unsafeFlags(["-suppress-warnings"])]
-
-// Code written against 8e58e42, compiled as a user's would be: without access to `package` declarations.
-package.targets += [
-    .executableTarget(
-        name: "ReleasedHelloJobboard", dependencies: ["JobboardClient"], path: "Tests/Released/8e58e42/HelloJobboard",
-        packageAccess: false, swiftSettings: withoutWarnings),
-    .testTarget(
-        name: "JobboardClientTests", dependencies: ["Jobboard", "JobboardClient", "JobboardTesting", logging, lifecycle],
-        packageAccess: false, swiftSettings: withoutWarnings),
 ]
 
 /// The simulator and everything below it.
