@@ -25,7 +25,7 @@ public protocol Billing: Sendable {
 /// Creates a worker that charges every 30 days. It takes the signals `card`, for a new card, and `cancel`.
 public func makeBillingWorker(board: any JobBoard, billing: any Billing) -> JobboardWorker {
     let day = Duration.seconds(86_400)
-    let worker = JobboardWorker(board: board, name: "billing", configuration: .init(strict: true))
+    let worker = JobboardWorker(board: board, name: "billing")
     worker.register("subscription", Subscription.self) { subscription, context -> String in
         do {
             let daily = JobboardWorker.StepOptions(attempts: 3, backoff: .init(first: day))

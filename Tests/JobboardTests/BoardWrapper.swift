@@ -75,4 +75,54 @@ extension BoardWrapper {
         _ steps: [NewStep], of id: JobID, worker: String, fence: UInt64?, childBoard: String?, suspendingFor wait: StepWait?,
         board: String?, timeout: Duration?
     ) async throws(JobboardError) -> Job { try await inner.record(steps, of: id, worker: worker, suspendingFor: wait) }
+
+    func cancel(_ id: JobID, board: String?, timeout: Duration?) async throws(JobboardError) -> Job { try await inner.cancel(id) }
+
+    func signal(
+        _ target: SignalTarget, _ name: String, json: [UInt8], board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> Job { try await inner.signal(target, name, json: json) }
+
+    func stepsPage(
+        of id: JobID, from offset: Int, limit: Int, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> StepsPage { try await inner.stepsPage(of: id, from: offset, limit: limit) }
+
+    func parentsPage(
+        of id: JobID, cursor: String, limit: Int, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> RelatedJobs { try await inner.parentsPage(of: id) }
+
+    func dependantsPage(
+        of id: JobID, cursor: String, limit: Int, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> RelatedJobs { try await inner.dependantsPage(of: id) }
+}
+
+/// The calls that make it a `WorkerBoard`, except for `job`.
+extension BoardWrapper {
+    func current(_ job: Job) -> Job? { nil }
+    func group(of job: Job) -> GroupStatus? { nil }
+    func unfinishedJobs(on board: String) -> JobSequence { inner.unfinishedJobs(on: board) }
+
+    func perform(_ command: WorkflowCommand, timeout: Duration?) async throws(JobboardError) -> Job {
+        try await inner.perform(command)
+    }
+
+    func claimForWorker(
+        _ worker: String, count: Int, wait: Duration, session: JobSession, priorities: JobPriorities, name: String?,
+        board: String?
+    ) async throws(JobboardError) -> [Job] {
+        try await inner.claimForWorker(worker, count: count, wait: wait, session: session, priorities: [], name: name, board: nil)
+    }
+
+    func abandonUnstarted(
+        _ id: JobID, worker: String, fence: UInt64?, delay: Duration?, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> Job { try await inner.abandonUnstarted(id, worker: worker, fence: fence) }
+
+    func trash(
+        _ id: JobID, worker: String, fence: UInt64?, reason: String?, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> Job { try await inner.trash(id, worker: worker) }
+
+    func stepsPage(
+        of id: JobID, settledAfter order: UInt64, limit: Int, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> StepsPage {
+        try await inner.stepsPage(of: id, settledAfter: order, limit: limit, board: nil, timeout: nil)
+    }
 }

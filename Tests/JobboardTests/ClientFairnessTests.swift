@@ -20,11 +20,12 @@ import WireFormat
         let slow = Work.write(.exchange(Array(repeating: .post(board: "b", jobs: [job]), count: 1024)))
         _ = try gateway.open(1, slow)
         for waiter in 2...4 { #expect(gateway.submit(waiter, slow).sends.count == 1) }
-        let opening = try #require(gateway.submit(5, .post("x")).sends.first)
+        let quick = Work.write(.post(board: "b", jobs: [NewJob(id: job.id, name: "x")]))
+        let opening = try #require(gateway.submit(5, quick).sends.first)
         var sent = try #require(gateway.answer(opening.number, .outcome(.sessionOpened(71))).sends.first)
         for waiter in 6..<5000 {
             gateway.answer(sent.number, .outcome(.posted([], duplicates: [])))
-            sent = try #require(gateway.submit(waiter, .post("x")).sends.first)
+            sent = try #require(gateway.submit(waiter, quick).sends.first)
         }
     }
 

@@ -22,7 +22,7 @@ final class ClientHarness {
     var presented: [Presented] = []
     /// The term that the node claims to lead in its hello.
     var term: UInt64 = 1
-    var knowsExchanges = false
+    var knowsAttempts = true
 
     init(nodes: [String] = ["a:1", "b:1", "c:1"], configure: (inout Machine.Configuration) -> Void = { _ in }) {
         var configuration = Machine.Configuration()
@@ -57,7 +57,7 @@ final class ClientHarness {
     func greet(leader: String? = nil, cluster: String = "test", members: [String] = []) -> Actions<Int> {
         let connection = self.connection
         let plain = ClientHello(cluster: cluster, node: 1, leader: leader, term: term, members: members)
-        let hello = knowsExchanges ? plain.knowingExchanges : plain
+        let hello = knowsAttempts ? plain.knowingAttempts : plain
         return play {
             _ = $0.connected(connection, now: $1)
             $0.greeted(hello, on: connection, now: $1, actions: &$2)
@@ -101,8 +101,11 @@ final class ClientHarness {
 }
 
 extension Work {
+    /// It has a dependency, so it shares no exchange.
     static func post(_ name: String) -> Work {
-        .write(.post(board: "b", jobs: [NewJob(id: JobID(high: 1, low: 2), name: name)]))
+        var job = NewJob(id: JobID(high: 1, low: 2), name: name)
+        job.after = [JobID(high: 1, low: 1)]
+        return .write(.post(board: "b", jobs: [job]))
     }
 
     static func next(wait milliseconds: Int64) -> Work {
@@ -152,8 +155,10 @@ extension Actions<Int> {
 }
 
 func claimedJob(_ low: UInt64 = 2, fence: UInt64 = 5, owner: String = "w") -> Job {
-    Job(
+    var job = Job(
         id: JobID(high: 1, low: low), board: "b", name: "n", details: [], priority: .normal,
         createdOn: JobTimestamp(milliseconds: 1), position: 1, state: .claimed, lastModified: JobTimestamp(milliseconds: 1),
         owner: owner, fence: fence, leaseUntil: JobTimestamp(milliseconds: 2))
+    (job.ownerSeesRaces, job.ownerKnowsAttempts) = (true, true)
+    return job
 }

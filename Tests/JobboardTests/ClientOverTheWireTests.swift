@@ -96,7 +96,7 @@ import WireFormat
         let back = try #require(await requests.next())
         #expect(
             back.command?.command
-                == .abandon(ClaimCredential(board: "b", job: id, who: "w", fence: 5), delayMilliseconds: nil, failure: nil))
+                == .abandonUnstarted(ClaimCredential(board: "b", job: id, who: "w", fence: 5), delayMilliseconds: nil))
         back.answer(.outcome(.changed(claimedJob())))
         await client.shutdown()
     }
@@ -188,22 +188,6 @@ import WireFormat
         let error = await #expect(throws: JobboardError.self) { try await client.post(huge) }
         #expect(error?.code == .tooLarge)
         #expect(error?.outcome == .notApplied)
-        await client.shutdown()
-    }
-
-    @Test func `a key that an earlier version used for the same spaced details is recognised`() async throws {
-        let node = try await FakeNode.start()
-        let client = try JobboardClient(nodes: [node.address])
-        let job = NewJob(id: id, name: "n", details: Array("[1, 2]".utf8))
-        async let reply = client.withIdempotencyKey("k").post(job)
-        var requests = node.requests.makeAsyncIterator()
-        let first = try #require(await requests.next())
-        first.answer(.outcome(.refused(JobboardError(.idempotencyKeyReused, "another request"))))
-        let second = try #require(await requests.next())
-        let spaced = IdempotencyKey("k", for: .post(board: "default", jobs: [job]), keepsSpaces: true)
-        #expect(second.command?.key == spaced && first.command?.key != spaced)
-        second.answer(.replayed(.posted([claimedJob()], duplicates: [false])))
-        #expect(try await reply.job == claimedJob())
         await client.shutdown()
     }
 }

@@ -9,10 +9,9 @@ struct ClientSharingTests {
     private let client = ClientHarness()
     private let time = JobTimestamp(milliseconds: 9)
 
-    /// The client has a session with a node that knows exchanges, and nothing is in flight.
+    /// The client has a session with a node, and nothing is in flight.
     init() throws {
-        client.knowsExchanges = true
-        client.answer(try client.open(0, .post("first")).number, .outcome(.done))
+        client.answer(try client.open(0, .small("first")).number, .outcome(.done))
     }
 
     /// Submits the calls in one batch. Their waiters and tickets count from `first`.
@@ -35,12 +34,12 @@ struct ClientSharingTests {
     }
 
     @Test func aLoneCallGoesAtOnceAsASingleCommand() throws {
-        let sends = submit([.post("a")])
+        let sends = submit([.small("a")])
         #expect(sends.map { $0.command?.command.isExchange } == [false])
     }
 
     @Test func eachCallGetsItsOwnOutcome() throws {
-        let sends = submit([.post("a"), .post("b"), .next(wait: 0)])
+        let sends = submit([.small("a"), .small("b"), .next(wait: 0)])
         try #require(sends.count == 1)
         let refusal = JobboardError(.duplicate, "no")
         let outcomes: [Outcome] = [.created(position: 7, time: time), .refused(refusal), .claimed([claimedJob()])]
@@ -54,28 +53,28 @@ struct ClientSharingTests {
     }
 
     @Test func callsGatherOnlyUntilAnAnswerComes() throws {
-        let many = try #require(submit(Array(repeating: .post("a"), count: 40)).first)
-        #expect(submit([.post("late")], first: 50).isEmpty)
+        let many = try #require(submit(Array(repeating: .small("a"), count: 40)).first)
+        #expect(submit([.small("late")], first: 50).isEmpty)
         let outcomes = Array(repeating: Outcome.created(position: 1, time: time), count: 40)
         #expect(names(client.answer(many.number, .outcome(.exchanged(outcomes))).sends.first) == ["late"])
     }
 
     @Test func laterCallsDoNotTakeAGatheredCallsPlace() throws {
-        let sends = submit([.post("a")] + Array(repeating: .read(.status, fresh: false), count: 2000))
+        let sends = submit([.small("a")] + Array(repeating: .read(.status, fresh: false), count: 2000))
         #expect(sends.count == 1024 && sends.contains { names($0) == ["a"] })
     }
 
     @Test func largeWaitingAndUndecodableCallsGoAlone() throws {
         let large = NewJob(name: "large", details: Array(repeating: 49, count: 100_000))
         let sends = submit([
-            .write(.post(board: "b", jobs: [large])), .post("a"), .post(String(repeating: "n", count: 1000)), .next(wait: 5000),
-            .post("b"),
+            .write(.post(board: "b", jobs: [large])), .small("a"), .small(String(repeating: "n", count: 1000)), .next(wait: 5000),
+            .small("b"),
         ])
         #expect(sends.filter { $0.command?.command.isExchange == true }.map(names) == [["a", "b"]])
     }
 
     @Test func aLostAnswerIsAskedForUnderTheSameNumberWithoutCancelledCalls() throws {
-        let first = try #require(submit([.post("a"), .post("b"), .post("c")]).first)
+        let first = try #require(submit([.small("a"), .small("b"), .small("c")]).first)
         #expect(cancel(2).error(for: 2)?.outcome == .unknown)
         client.disconnect()
         let again = try #require(client.greet(leader: client.node).sends.first)
@@ -87,7 +86,7 @@ struct ClientSharingTests {
     }
 
     @Test func aTimeoutEndsOnlyItsOwnCall() throws {
-        let sent = try #require(submit([.post("a"), .post("b")], seconds: [1, 10]).first)
+        let sent = try #require(submit([.small("a"), .small("b")], seconds: [1, 10]).first)
         let late = client.wait(milliseconds: 1000)
         #expect(late.completions.map(\.waiter) == [1] && late.error(for: 1)?.outcome == .unknown)
         let outcomes = Array(repeating: Outcome.created(position: 1, time: time), count: 2)
@@ -95,13 +94,13 @@ struct ClientSharingTests {
     }
 
     @Test func anExchangeEndsWithItsLastCall() throws {
-        _ = submit([.post("a"), .post("b")], seconds: [1, 1])
+        _ = submit([.small("a"), .small("b")], seconds: [1, 1])
         #expect(client.wait(milliseconds: 1000).completions.count == 2)
         #expect(client.disconnect().connect == nil, "nothing is left to send again")
     }
 
     @Test func theJobsOfACancelledClaimAreGivenBackUnstarted() throws {
-        let sent = try #require(submit([.next(wait: 0), .post("a")]).first)
+        let sent = try #require(submit([.next(wait: 0), .small("a")]).first)
         _ = cancel(1)
         let ended = client.answer(
             sent.number, .outcome(.exchanged([.claimed([claimedJob()]), .created(position: 1, time: time)])))
@@ -110,42 +109,25 @@ struct ClientSharingTests {
     }
 
     @Test func aCallThatIsCancelledAfterARejectionHasNoEffect() throws {
-        let sent = try #require(submit([.post("a"), .post("b"), .post("c")]).first)
+        let sent = try #require(submit([.small("a"), .small("b"), .small("c")]).first)
         client.answer(sent.number, .failed(JobboardError(.overloaded, "later")))
         #expect(cancel(1).error(for: 1)?.outcome == .notApplied)
         #expect(client.waitUntilDue().sends.map(names) == [["b", "c"]])
     }
 
     @Test func anOverloadedOperationAsksAgainAlone() throws {
-        let sent = try #require(submit([.post("a"), .post("b")]).first)
+        let sent = try #require(submit([.small("a"), .small("b")]).first)
         let outcomes: [Outcome] = [.created(position: 1, time: time), .refused(JobboardError(.overloaded, "full"))]
         let ended = client.answer(sent.number, .outcome(.exchanged(outcomes)))
         #expect(ended.completions.map(\.waiter) == [1] && ended.sends.map(names) == [["b"]])
     }
 
     @Test func aLostSessionLeavesEveryOutcomeUnknown() throws {
-        _ = submit([.post("a"), .post("b")])
+        _ = submit([.small("a"), .small("b")])
         client.disconnect()
         let again = try #require(client.greet(leader: client.node).sends.first)
         let ended = client.answer(again.number, .outcome(.refused(JobboardError(.sessionExpired, "gone"))))
         #expect([1, 2].map { ended.error(for: $0)?.outcome } == [.unknown, .unknown])
-    }
-
-    @Test func anUnfinalizedClusterGetsSingleCommandsForAWhile() throws {
-        let claim = ClaimCredential(board: "b", job: claimedJob().id, who: "w", fence: 5)
-        let sent = try #require(submit([.post("a"), .write(.abandonUnstarted(claim, delayMilliseconds: nil))]).first)
-        let singles = client.answer(sent.number, .outcome(.refused(JobboardError(.unsupported, "format 3")))).sends
-        #expect(singles.count == 2 && singles.last?.command?.command == .abandon(claim, delayMilliseconds: nil, failure: nil))
-        for single in singles { client.answer(single.number, .outcome(.done)) }
-        client.wait(milliseconds: 10_000)
-        #expect(submit([.post("b"), .post("c")], first: 3).map(names) == [["b", "c"]])
-    }
-
-    @Test func anOlderNodeGetsSingleCommands() throws {
-        client.knowsExchanges = false
-        client.disconnect()
-        _ = submit([.post("a"), .post("b")])
-        #expect(client.greet(leader: client.node).sends.map(names) == [["a"], ["b"]])
     }
 
     private static let workflowCalls: [Work] = [
@@ -156,26 +138,14 @@ struct ClientSharingTests {
                     StepRequest(ClaimCredential(board: "b", job: claimedJob().id, who: "w"), steps: [NewStep("s", .unstored)])))),
     ]
 
-    @Test func anUnfinalizedClusterRefusesOnlyTheRecordsAndSignalsOfAnExchange() throws {
-        let refusal = Response.outcome(.refused(JobboardError(.unsupported, "format 3")))
-        let sent = try #require(submit(Self.workflowCalls + [.post("a")]).first)
+    @Test func theCallsOfARefusedExchangeGetTheirOwnAnswers() throws {
+        let refusal = Response.outcome(.refused(JobboardError(.unsupported, "needs a newer format")))
+        let sent = try #require(submit(Self.workflowCalls + [.small("a")]).first)
         #expect(sent.command?.command.operationCount == 3)
         let singles = client.answer(sent.number, refusal).sends
         try #require(singles.count == 3)
         for waiter in 1...2 { #expect(client.answer(singles[waiter - 1].number, refusal).response(for: waiter) == refusal) }
         #expect(client.answer(singles[2].number, .outcome(.done)).response(for: 3) == .outcome(.done))
-    }
-
-    @Test func anOlderNodesRefusalOfWorkflowsSaysWhatToDo() throws {
-        client.knowsExchanges = false
-        client.disconnect()
-        _ = submit(Self.workflowCalls)
-        let singles = client.greet(leader: client.node).sends
-        try #require(singles.count == 2)
-        for waiter in 1...2 {
-            let ended = client.answer(singles[waiter - 1].number, .failed(JobboardError(.unsupported, "unknown command 16")))
-            #expect(ended.error(for: waiter)?.message.hasPrefix("workflows need format 4") == true)
-        }
     }
 
     @Test func sharedPostsReturnTheJobsThatTheBoardHas() async throws {
@@ -193,5 +163,11 @@ struct ClientSharingTests {
             }
             await client.shutdown()
         }
+    }
+}
+
+extension Work {
+    fileprivate static func small(_ name: String) -> Work {
+        .write(.post(board: "b", jobs: [NewJob(id: JobID(high: 1, low: 2), name: name)]))
     }
 }

@@ -52,7 +52,7 @@ import WireFormat
         let opening = try #require(harness.answer(claim.number, .outcome(.claimed([claimedJob(2, fence: 5)]))).sends.first)
         let back = try #require(harness.answer(opening.number, .outcome(.sessionOpened(91))).sends.first)
         let credential = ClaimCredential(board: "b", job: JobID(high: 1, low: 2), who: "w", fence: 5)
-        #expect(back.command?.command == .abandon(credential, delayMilliseconds: nil, failure: nil))
+        #expect(back.command?.command == .abandonUnstarted(credential, delayMilliseconds: nil))
     }
 
     @Test func `a cancelled claim whose connection broke is asked for once more, to give back what it got`() throws {
@@ -81,7 +81,7 @@ import WireFormat
         harness.play { $0.cancel(tickets: [9], now: $1, actions: &$2) }
         let back = try #require(harness.answer(claim.number, .outcome(.claimed([claimedJob(2, fence: 5)]))).sends.first)
         let credential = ClaimCredential(board: "b", job: JobID(high: 1, low: 2), who: "w", fence: 5)
-        #expect(back.command?.command == .abandon(credential, delayMilliseconds: nil, failure: nil))
+        #expect(back.command?.command == .abandonUnstarted(credential, delayMilliseconds: nil))
     }
 
     @Test func `a claim that timed out is given back when it arrives after all`() throws {
@@ -90,7 +90,7 @@ import WireFormat
         #expect(harness.wait(milliseconds: 1000).error(for: 1)?.outcome == .unknown)
         let late = harness.answer(claim.number, .outcome(.claimed([claimedJob()])))
         #expect(late.completions.isEmpty)
-        guard case .abandon = late.sends.first?.command?.command else { return #expect(Bool(false), "kept the job") }
+        guard case .abandonUnstarted = late.sends.first?.command?.command else { return #expect(Bool(false), "kept the job") }
     }
 
     @Test func `closing waits for a claim to be given back, but not forever`() throws {

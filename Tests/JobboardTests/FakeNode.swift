@@ -7,7 +7,7 @@ import Transport
 import WireFormat
 
 /// A node that speaks the protocol but has no board: the test reads the client's requests and chooses the answers. Only requests
-/// for sessions are answered automatically, but not heartbeats.
+/// for sessions and the ends of lost runs are answered automatically, but not heartbeats.
 final class FakeNode: Sendable {
     /// A request, with the connection for its answer.
     struct Received: Sendable {
@@ -55,6 +55,7 @@ final class FakeNode: Sendable {
                 channel.eventLoop.makeCompletedFuture {
                     let port = channel.parent?.localAddress?.port ?? 0
                     let hello = ClientHello(cluster: "test", node: 1, leader: leader ?? "127.0.0.1:\(port)", members: members)
+                        .knowingAttempts
                     try channel.pipeline.syncOperations.addHandler(
                         FakeNodeHandler(hello: hello, sessions: sessions, requests: continuation))
                 }
@@ -125,6 +126,7 @@ private final class FakeNodeHandler: ChannelInboundHandler {
             }
             received.answer(.outcome(.sessionOpened(session)))
         case (_, .closeOwningSession): received.answer(.outcome(.sessionClosed))
+        case (_, .workflow(.windUp)): received.answer(.outcome(.refused(JobboardError(.notClaimed, "it was not cancelled"))))
         // The probe of a watch that has heard nothing for a while.
         case (.read(.count, fresh: false), _) where isWatching: received.answer(.ready(true))
         default:

@@ -64,9 +64,8 @@ import Testing
             return .consume()
         }
         let working = start()
-        try await clock.waitForSleep(of: Duration.seconds(64)...Duration.seconds(65))
         try await clock.endSleep(of: Duration.seconds(59)...Duration.seconds(60))
-        if ignoresCancellation { clock.advance(by: .seconds(5)) }
+        if ignoresCancellation { try await clock.endSleep(of: Duration.seconds(4)...Duration.seconds(5)) }
         let failed = try await job(id) { $0.failures == 1 }
         open.finish()
         working.cancel()
@@ -77,29 +76,23 @@ import Testing
         #expect(delay >= 750_000 && delay <= 1_000_000)
     }
 
-    @Test(arguments: [1, 2])
-    func `a timeout that may lead to the compensation waits for the running step`(maxFailures: Int) async throws {
-        var new = try NewJob("a", details: 1, maxFailures: maxFailures)
+    @Test func `a timeout that leads to the compensation waits for the handler`() async throws {
+        var new = try NewJob("a", details: 1, maxFailures: 1)
         new.onTrash = NewJob("refund")
         let id = try await board.post(new).job.id
         let (gate, open) = AsyncStream.makeStream(of: Void.self)
-        worker.register("a", options: .init(timeout: .seconds(60))) { [notes] (context: JobboardWorker.Context) in
-            try await context.step("charge") { () -> Void in
-                notes.add("begun")
-                while !Task.isCancelled { await Task.yield() }
-                let stuck = Task { for await _ in gate {} }
-                await stuck.value
-            }
+        worker.register("a", options: .init(timeout: .seconds(60))) { (_: JobboardWorker.Context) in
+            await Task { for await _ in gate {} }.value
             return .consume()
         }
         let working = start()
-        try await job(id) { _ in !notes.all.isEmpty }
         try await outlastGrace()
+        #expect(try await board.job(id).failures == 0)
         open.finish()
         let failed = try await job(id) { $0.failures == 1 }
         working.cancel()
         try await working.value
-        #expect(failed.steps.map(\.name) == ["charge"] && failed.lastFailure?.hasPrefix("ran longer") == true)
+        #expect(failed.state == .trashed && failed.lastFailure?.hasPrefix("ran longer") == true)
     }
 
     @Test(arguments: [false, true])
@@ -125,7 +118,7 @@ import Testing
             #expect(try await board.job(child).failures == 0)
             open.finish()
         } else {
-            try await clock.endSleep(of: Duration.seconds(64)...Duration.seconds(65))
+            try await passGrace()
         }
         try await job(child) { $0.failures > 0 }
         open.finish()
@@ -134,13 +127,10 @@ import Testing
     }
 
     /// Reading a job never ends, or finds one that is its own caller, as can be after an id was reused.
-    private struct EndlessCallers: BoardWrapper, ReadableJobBoard {
-        func group(of job: Job) -> GroupStatus? { nil }
+    private struct EndlessCallers: BoardWrapper, WorkerBoard {
         let inner: InMemoryJobBoard
         let child: JobID
         let hangs: Bool
-
-        func current(_ job: Job) -> Job? { nil }
 
         func job(_ id: JobID, board: String?) async throws(JobboardError) -> Job {
             if hangs { try? await inner.clock.sleep(for: .seconds(3600)) }
@@ -169,15 +159,20 @@ import Testing
             open.finish()
             working.cancel()
         }
-        try await clock.endSleep(of: Duration.seconds(64)...Duration.seconds(65))
+        try await passGrace()
         if hangs { try await clock.endSleep(of: Duration.seconds(54)...Duration.seconds(55)) }
         #expect(try await job(child) { $0.failures > 0 }.lastFailure?.hasPrefix("ran longer") == true)
     }
 
-    /// Passes a timeout of 60 s, its grace, and half of the time for which a compensation is then held up.
+    /// Passes a timeout of 60 s and its grace.
+    private func passGrace() async throws {
+        try await clock.endSleep(of: Duration.seconds(59)...Duration.seconds(60))
+        try await clock.endSleep(of: Duration.seconds(4)...Duration.seconds(5))
+    }
+
+    /// Also passes half of the time for which a compensation is then held up.
     private func outlastGrace() async throws {
-        try await clock.waitForSleep(of: Duration.seconds(59)...Duration.seconds(60))
-        try await clock.endSleep(of: Duration.seconds(64)...Duration.seconds(65))
+        try await passGrace()
         try await clock.waitForSleep(of: Duration.seconds(54)...Duration.seconds(55))
         clock.advance(by: .seconds(30))
     }
@@ -224,9 +219,9 @@ import Testing
     @Test(arguments: [
         (
             #"{"$steps":{"old":12345678901234567890123},"$checkpoint":1.10,"$more":[1e400]}"#,
-            #"{"$steps":{"old":12345678901234567890123,"new":null},"$checkpoint":{"$steps":1},"$more":[1e400]}"#
+            #"{"$steps":{"old":12345678901234567890123},"$checkpoint":{"$steps":1},"$more":[1e400]}"#
         ),
-        ("5", #"{"$steps":{"new":null},"$checkpoint":{"$steps":1}}"#),
+        ("5", #"{"$steps":{},"$checkpoint":{"$steps":1}}"#),
     ])
     func `a rewrite keeps what other workers have stored`(before: String, after: String) async throws {
         let id = try await post()
@@ -235,7 +230,6 @@ import Testing
         try await board.abandon(id, worker: "v")
         worker.register("a") { (context: JobboardWorker.Context) in
             try await context.saveCheckpoint(json: Array(#"{"$steps":1}"#.utf8))
-            try await context.step("new") { () -> Void in }
             throw JobboardWorker.Reject("enough")
         }
         let trashed = try await finish(id)
@@ -316,7 +310,7 @@ import Testing
         #expect(trashed.state == .trashed && trashed.claims == 1)
     }
 
-    @Test func `a step's result that another version has stored fails the job without trashing it`() async throws {
+    @Test func `a step's result that another version has stored holds the job`() async throws {
         let id = try await post()
         _ = try await board.claim(id, worker: "v")
         try await board.extend(id, worker: "v", checkpoint: Array(#"{"$steps":{"s":"new"}}"#.utf8))
@@ -326,7 +320,7 @@ import Testing
             return .consume()
         }
         let working = start()
-        #expect(try await job(id) { $0.failures > 0 || $0.state == .trashed }.state == .unclaimed)
+        #expect(try await job(id) { $0.failures > 0 || $0.state == .trashed || $0.hold != nil }.hold != nil)
         working.cancel()
         try await working.value
     }

@@ -26,40 +26,49 @@ import Testing
 
 /// Passes events to a `Replay` as `StepStore` does, and spells its answers.
 private struct TranscriptRun {
-    private struct StepError: Error {}
+    /// A request for something new, which waits for other branches to ask for the job's later steps.
+    private enum Blocked {
+        case step(String, Replay.Origin)
+        case wait(Replay.WaitRequest, SuspensionPlan.Wait)
+
+        var new: (names: [String], origin: Replay.Origin) {
+            switch self {
+            case .step(let name, let origin): ([name], origin)
+            case .wait(let request, let wait): (wait.new.map(\.name), request.origin)
+            }
+        }
+    }
 
     private(set) var job: TranscriptJob
     private var replay: Replay
-    private var branch: Branches.ID = 0
+    private var branch = 0
     private var branchNames = ["main"]
-    private var working: [String: (branch: Branches.ID, keepsError: Bool)] = [:]
+    private var blocked: [Blocked] = []
     private var halted: [Int: (request: Replay.WaitRequest, wait: SuspensionPlan.Wait)] = [:]
     private var said: [String] = []
 
     init(_ job: TranscriptJob) {
         self.job = job
-        replay = Replay(job.values, hasRaces: job.hasFormatFive, isStrict: job.isStrict)
+        replay = Replay(job.values, checkpoint: job.checkpoint)
     }
 
     mutating func answers(to event: ReplayTranscript.Line) throws -> [String] {
         said = []
-        do { try handle(event) } catch let refusal as Replay.Refusal {
-            said.append(job.isStrict && refusal.word == "changed" ? "hold" : "refuse \(refusal.word)")
-        }
+        do { try handle(event) } catch let refusal as Replay.Refusal { said.append(refusal.answer) }
         return (said + replay.takeWarnings().map { "warn \($0.subject.word)" }).sorted()
     }
 
     private mutating func handle(_ event: ReplayTranscript.Line) throws {
         let name = event.words.dropFirst().first ?? ""
-        let origin = Replay.Origin(branch: branch, isInsideStep: event["inside"] != nil)
+        let origin = Replay.Origin(task: branch, isInsideStep: event["inside"] != nil)
         switch event.words[0] {
-        case "step": try step(name, keepsError: event.words.contains("keep"))
+        case "step": try step(name, from: origin)
         case "returned", "raised": end(name, result: event.words[0] == "returned" ? event.value : nil)
-        case "version": try version(Replay.step(ofVersion: name))
-        case "sleep", "wait_for": try settle(replay.request(event.wait, from: origin))
+        case "version": try version(replay.step(ofVersion: name))
+        case "sleep", "wait_for": try settle { try $0.request(event.wait, from: origin, hasWaited: $1) }
         case "call": try settle(replay.request(calls: event.calls, list: nil, on: "default", from: origin))
         case "call_all": try settle(replay.request(calls: event.calls, list: name, on: "default", from: origin))
-        case "first": try settle(replay.request(race: name, of: event.members, on: "default", from: origin))
+        case "first": try settle { try $0.request(race: name, of: event.members, on: "default", from: origin, hasWaited: $1) }
         case "continue":
             try replay.requestContinuation(from: origin)
             enter()
@@ -67,64 +76,106 @@ private struct TranscriptRun {
         case "branch":
             if !branchNames.contains(name) { branchNames.append(name) }
             branch = branchNames.firstIndex(of: name)!
-        case "busy": try poll(at: event)
+        case "busy":
+            try unblock(isIdle: false)
+            try poll(at: event)
         case "settled":
             job.settle(name, as: event.words[2], value: event.value)
             try poll(at: event)
+        case "cancel" where !name.isEmpty:
+            replay.giveUp(step: name)
+            replay.endWork()
+            replay.gate.leave()
         case "cancel":
-            let ticket = try #require(halted.first { $0.value.request.branch == branch }?.key)
+            let ticket = try #require(halted.first { $0.value.request.origin.task == branch }?.key)
             let (request, wait) = try resume(ticket, as: .cancelled)
             replay.cancelled(request, haltedFor: wait)
-        case "idle": unwind(halted.keys.min() ?? 0)
+        case "idle":
+            try unblock(isIdle: true)
+            unwind(halted.keys.min() ?? 0)
         default: Issue.record("unknown event: \(event.text)")
         }
     }
 
     private mutating func enter() { if !replay.gate.enter() { said.append("unwinding") } }
 
-    private mutating func step(_ name: String, keepsError: Bool) throws {
-        switch try replay.step(name, in: branch, checkpoint: job.checkpoint) {
+    private mutating func step(_ name: String, from origin: Replay.Origin) throws {
+        switch try replay.step(name, from: origin) {
         case .replay(let json): said.append("replay \(name) value=\(json.text)")
         case .failed: said.append("replay \(name) error=kept")
-        case .run:
-            enter()
-            replay.beginWork(in: branch)
-            working[name] = (branch, keepsError)
-            said.append("run \(name)")
+        case .run where replay.unaskedStep(before: [name], from: origin) != nil:
+            blocked.append(.step(name, origin))
+            said.append("wait \(name)")
+        case .run: run(name)
+        }
+    }
+
+    private mutating func run(_ name: String) {
+        enter()
+        replay.beginWork()
+        said.append("run \(name)")
+    }
+
+    private mutating func unblock(isIdle: Bool) throws {
+        let requests = blocked
+        blocked = []
+        for request in requests {
+            let (names, origin) = request.new
+            if isIdle { try replay.checkUnasked(before: names, from: origin) }
+            switch request {
+            case _ where replay.unaskedStep(before: names, from: origin) != nil: blocked.append(request)
+            case .step(let name, _): run(name)
+            case .wait(let request, let wait): _ = try halt(request, for: wait)
+            }
         }
     }
 
     private mutating func end(_ name: String, result: [UInt8]?) {
-        let work = working.removeValue(forKey: name)!
-        let isKept = result == nil && replay.raised(in: name, keepsError: work.keepsError, isAboutRun: false, hasMark: false)
-        if let result { said += job.record([NewStep(name, .value(result))]) }
-        if isKept { said += job.record([NewStep(name, .error([]))]) }
-        replay.endWork(in: work.branch)
-        replay.ended(step: name, in: work.branch, error: result == nil ? StepError() : nil, isKept: isKept)
+        said += job.record([NewStep(name, result.map { .value($0) } ?? .error([]))])
+        replay.endWork()
+        if result == nil { replay.failed(step: name) }
         replay.gate.leave()
     }
 
     private mutating func version(_ step: String) throws {
-        if case .replay(let json) = try replay.version(step, in: branch, checkpoint: job.checkpoint, mayRecord: true) {
+        if case .replay(let json) = try replay.version(step) {
             return said.append("replay \(step) value=\(json.text)")
         }
         var replayed: Int?
         while true {
-            guard let chosen = replay.choosePath(step, in: branch, checkpoint: job.checkpoint, replayed: &replayed) else {
-                continue
-            }
+            guard let chosen = replay.choosePath(step, replayed: &replayed) else { continue }
             said += job.record([chosen]) + ["replay \(step) value=\(chosen.value.text)"]
             return replay.stored(version: step)
         }
     }
 
+    /// No other branch asks while an unsure request waits.
+    private mutating func settle(matching match: (inout Replay, _ hasWaited: Bool) throws -> Replay.WaitRequest?) throws {
+        var request = try match(&replay, false)
+        if request == nil { request = try match(&replay, true) }
+        try settle(try #require(request))
+    }
+
     private mutating func settle(_ request: Replay.WaitRequest) throws {
-        let wait = try replay.begin(request, checkpoint: job.checkpoint)
+        let wait = try replay.begin(request)
+        if replay.unaskedStep(before: wait.new.map(\.name), from: request.origin) != nil {
+            blocked.append(.wait(request, wait))
+        } else if try !halt(request, for: wait) {
+            return
+        }
+        said.append("wait " + request.steps.map(\.name).joined(separator: " "))
+    }
+
+    /// Returns false if the request has got its outcome instead.
+    private mutating func halt(_ request: Replay.WaitRequest, for wait: SuspensionPlan.Wait) throws -> Bool {
         if !replay.isSettled(wait), try replay.admit(wait) { recordAndRead([wait]) }
-        if replay.isSettled(wait) { return try sayOutcome(of: request) }
+        if replay.isSettled(wait) {
+            try sayOutcome(of: request)
+            return false
+        }
         enter()
         halted[replay.gate.halt(.wait(wait))] = (request, wait)
-        said.append("wait " + request.steps.map(\.name).joined(separator: " "))
+        return true
     }
 
     private mutating func sayOutcome(of request: Replay.WaitRequest) throws {
@@ -145,7 +196,7 @@ private struct TranscriptRun {
             said += job.record(request.steps)
             replay.recorded(request, at: TranscriptJob.now)
         }
-        replay.learn(job.steps(settledAfter: replay.news.lastOrder), from: nil)
+        replay.learn(job.steps(settledAfter: replay.news.lastOrder))
     }
 
     private mutating func poll(at event: ReplayTranscript.Line) throws {
@@ -153,7 +204,6 @@ private struct TranscriptRun {
         recordAndRead(replay.watchedWaits)
         for ticket in replay.releaseSettledWaits(time: time) {
             let request = try resume(ticket, as: .released).request
-            replay.branches.note(waking: request.branch)
             try sayOutcome(of: request)
         }
     }
@@ -186,14 +236,13 @@ extension [UInt8] {
 }
 
 extension Replay.Refusal {
-    fileprivate var word: String {
+    fileprivate var answer: String {
         switch self {
-        case .usedTwice: "used_twice"
-        case .changed: "changed"
-        case .invalid: "invalid"
-        case .unstored: "unstored"
-        case .full: "full"
-        case .unsupported: "unsupported"
+        case .ended: "hold"
+        case .usedTwice: "refuse used_twice"
+        case .invalid, .invalidName: "refuse invalid"
+        case .unstored: "refuse unstored"
+        case .full: "refuse full"
         }
     }
 }
@@ -201,8 +250,6 @@ extension Replay.Refusal {
 extension Replay.Warning.Subject {
     fileprivate var word: String {
         switch self {
-        case .renamed: "renamed"
-        case .ambiguous: "ambiguous"
         case .otherChild: "other_child"
         case .olderCode: "older_code"
         case .cancelledWait: "cancelled"

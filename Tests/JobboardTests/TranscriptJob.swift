@@ -5,27 +5,26 @@ import BoardRules
 /// The job of a replay transcript, as the cluster has it.
 struct TranscriptJob: Sendable {
     private(set) var values = JobWorkflow.Values()
-    private(set) var checkpoint = StepEnvelope([])
-    private(set) var hasFormatFive = true
-    private(set) var isStrict = false
+    private var inCheckpoint: [String] = []
+    var checkpoint: StepEnvelope { StepEnvelope(Array(#"{"$steps":{\#(inCheckpoint.joined(separator: ","))}}"#.utf8)) }
     /// The lines that don't describe the claim.
     private(set) var events: [ReplayTranscript.Line] = []
     /// Later than all steps of the claim.
     static let now = JobTimestamp(milliseconds: 100_000)
 
     init(_ transcript: ReplayTranscript) {
+        values.errorRecording = .begun
         for line in transcript.lines {
             switch line.words[0] {
-            case "strict": (isStrict, values.errorRecording) = (true, .begun)
-            case "format": hasFormatFive = line.words[1] == "5"
-            case "has" where line.words[3] == "checkpoint": checkpoint.add(line.value, of: line.words[1])
+            case "unrecorded": values.errorRecording = .off
+            case "has" where line.words[3] == "checkpoint": inCheckpoint.append("\"\(line.words[1])\":\(line["value"]!)")
             case "has": values.steps.append(step(line))
             case "inbox": values.inbox.append(JobSignal(line.words[1], value: line.value, sentOn: Self.now))
             default: events.append(line)
             }
         }
         let ends = values.steps.indices.compactMap { offset in values.steps[offset].endedOn.map { ($0, offset) } }
-        for (_, offset) in ends.sorted(by: <) where hasFormatFive { values.steps[offset].order = values.steps.lastOrder + 1 }
+        for (_, offset) in ends.sorted(by: <) { values.steps[offset].order = values.steps.lastOrder + 1 }
     }
 
     private func step(_ line: ReplayTranscript.Line) -> JobStep {
@@ -43,8 +42,8 @@ struct TranscriptJob: Sendable {
         if kind == .signal { step.subject = .signal(line["signal"] ?? String(name.prefix { $0 != "#" })) }
         if kind == .child { step.subject = .child(JobLink(board: "default", id: .random(), position: 1)) }
         if let name = line["of"] { step.subject = .attempt(name) }
-        if hasFormatFive, let job = line["job"] { step.digest = NewStep(name, callingTask: job).digest }
-        if hasFormatFive, let failed = line["after"] { step.digest = Branches.digest(after: failed) }
+        if let job = line["job"] { step.digest = NewStep(name, callingTask: job).digest }
+        if let failed = line["after"] { step.digest = JobStep.digest(ofName: failed) }
         return step
     }
 

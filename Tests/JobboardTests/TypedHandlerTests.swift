@@ -121,6 +121,29 @@ import Testing
         #expect(try metrics.expectTimer("jobboard_worker_job_duration_seconds", [("job", "a")]).values.count == 1)
     }
 
+    @Test(arguments: [false, true]) func `the option strict is accepted, but can't be false`(isOfHandler: Bool) async throws {
+        func worker(strict: Bool) -> JobboardWorker {
+            let configuration = JobboardWorker.Configuration(strict: strict || isOfHandler)
+            let worker = JobboardWorker(board: board, name: "w", configuration: configuration, clock: board.clock)
+            worker.register("a", options: .init(strict: strict || !isOfHandler)) { _ in .consume() }
+            return worker
+        }
+        let id = try await board.post(NewJob("a")).job.id
+        #expect(await #expect(throws: JobboardError.self) { try await worker(strict: false).run() }?.code == .invalidArgument)
+        #expect(try await work(worker(strict: true), until: id, is: .complete).claims == 1)
+    }
+
+    private struct OwnBoard: BoardWrapper {
+        let inner: InMemoryJobBoard
+    }
+
+    @Test func `a worker on a board of another type says what it needs`() async throws {
+        let worker = JobboardWorker(board: OwnBoard(inner: board), name: "w")
+        worker.register("a") { _ in .consume() }
+        let error = await #expect(throws: JobboardError.self) { try await worker.run() }
+        #expect(error?.message == "a worker needs a JobboardClient or an InMemoryJobBoard, not OwnBoard")
+    }
+
     @Test func `a worker without handlers says so`() async throws {
         let error = await #expect(throws: JobboardError.self) { try await JobboardWorker(board: board, name: "w").run() }
         #expect(error?.code == .invalidArgument)

@@ -20,17 +20,16 @@ struct WorkflowBench: Sendable {
         func log(event: LogEvent) { lines.add("\(event.message)") }
     }
 
-    let board: InMemoryJobBoard
+    let board = InMemoryJobBoard()
     let worker: JobboardWorker
     let logger: Logger
     let notes = Notes()
     private let log = Notes()
 
     init(
-        isFinalized: Bool = true, middleware: [any JobboardWorker.Middleware] = [],
+        middleware: [any JobboardWorker.Middleware] = [],
         configure: (inout JobboardWorker.Configuration) -> Void = { _ in }
     ) {
-        board = InMemoryJobBoard(isFinalized: isFinalized)
         var configuration = JobboardWorker.Configuration()
         (configuration.lease, configuration.otherBoards) = (.seconds(4 * 3600), ["other"])
         configure(&configuration)
@@ -78,10 +77,10 @@ struct WorkflowBench: Sendable {
         try await job(id) { $0.suspension?.step.name == step }
     }
 
-    /// The job once it has ended or failed.
+    /// The job once it has ended, has failed or is held.
     @discardableResult
     func ended(_ id: JobID) async throws -> Job {
-        try await job(id) { $0.state == .complete || $0.state == .trashed || $0.failures > 0 }
+        try await job(id) { $0.state == .complete || $0.state == .trashed || $0.failures > 0 || $0.hold != nil }
     }
 
     func finish(_ id: JobID) async throws -> Job { try await working { try await ended(id) } }
@@ -90,17 +89,22 @@ struct WorkflowBench: Sendable {
 
     func events(of id: JobID) async throws -> [JobEvent.Kind] { try await board.history(of: id).events.map(\.kind) }
 
-    /// Does to the job what another worker might have done.
-    func prepare(_ id: JobID, steps: [NewStep] = [], checkpoint: String? = nil) async throws {
-        _ = try await board.claim(id, worker: "v")
-        for start in stride(from: 0, to: steps.count, by: 1000) {
-            try await board.record(Array(steps.dropFirst(start).prefix(1000)), of: id, worker: "v")
-        }
-        if let checkpoint { try await board.extend(id, worker: "v", checkpoint: Array(checkpoint.utf8)) }
-        try await board.abandon(id, worker: "v")
-    }
-
     static func doubles(_ numbers: some Sequence<Int>) throws -> [NewJob] {
         try numbers.map { try NewJob("double", details: $0) }
+    }
+}
+
+extension InMemoryJobBoard {
+    /// Does to the job what another worker might have done.
+    func prepare(_ id: JobID, steps: [NewStep] = [], checkpoint: String? = nil, recordsErrors: Bool = true) async throws {
+        let job = try await claim(id, worker: "v")
+        for start in stride(from: 0, to: steps.count, by: 1000) {
+            let claim = ClaimCredential(board: job.board, job: id, who: "v")
+            var request = StepRequest(claim, steps: Array(steps.dropFirst(start).prefix(1000)))
+            request.recordsErrors = recordsErrors
+            try await perform(.record(request))
+        }
+        if let checkpoint { try await extend(id, worker: "v", checkpoint: Array(checkpoint.utf8)) }
+        try await abandon(id, worker: "v")
     }
 }

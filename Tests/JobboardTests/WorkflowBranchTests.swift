@@ -31,12 +31,12 @@ import Testing
         #expect(try done.result(as: [Int].self) == [1, 2])
     }
 
-    @Test func `a name may look like the repeat of another`() async throws {
+    @Test(arguments: [false, true]) func `a name may look like the repeat of another`(recordsErrors: Bool) async throws {
         let id = try await bench.post { (context: Context) -> [Int] in
             let one = try await context.waitFor("order#17", as: Int.self, signal: "paid")
             return [one, try await context.waitFor("order", as: Int.self, signal: "paid")]
         }
-        try await bench.prepare(id, steps: [NewStep("order#17", .signal("paid"))])
+        try await bench.board.prepare(id, steps: [NewStep("order#17", .signal("paid"))], recordsErrors: recordsErrors)
         for value in [1, 2] { try await board.signal(.job(id), "paid", value: value) }
         #expect(try await bench.finish(id).result(as: [Int].self) == [1, 2])
     }
@@ -46,7 +46,7 @@ import Testing
             try await context.sleep("nap", for: .seconds(5))
             return 1
         }
-        try await bench.prepare(id, steps: [NewStep("nap#2", .sleep(.after(.seconds(60))))])
+        try await bench.board.prepare(id, steps: [NewStep("nap#2", .sleep(.after(.seconds(60))))])
         let waiting = try await bench.working { try await bench.job(id) { $0.suspension != nil } }
         #expect(waiting.suspension?.step.name == "nap")
     }

@@ -18,7 +18,8 @@ import Testing
         while !notes.all.contains(note) { await Task.yield() }
     }
 
-    @Test func `waits of one name get the steps with their signals and durations`() async throws {
+    @Test func `in a job with unrecorded errors, waits of one name get the steps with their signals and durations`() async throws
+    {
         let id = try await bench.post { (context: Context) -> [String] in
             try await context.sleep("delay", for: .milliseconds(1))
             let second = try await context.waitFor("vote", as: String.self, signal: "b")
@@ -28,14 +29,15 @@ import Testing
             NewStep("delay", .sleep(.after(.seconds(86_400)))), NewStep("delay#2", .sleep(.after(.milliseconds(1)))),
             NewStep("vote", .signal("a")), NewStep("vote#2", .signal("b")),
         ]
-        try await bench.prepare(id, steps: steps)
+        try await bench.board.prepare(id, steps: steps, recordsErrors: false)
         for name in ["a", "b"] { try await board.signal(.job(id), name, value: name) }
         board.skipTime(.seconds(1))
         let ended = try await bench.working { try await bench.job(id) { $0.state == .complete || $0.suspension != nil } }
         #expect(try ended.result(as: [String].self) == ["b", "a"])
     }
 
-    @Test func `a loop keeps the order of its signals when its timeouts change`() async throws {
+    @Test(arguments: [false, true])
+    func `a loop keeps the order of its signals when its timeouts change`(recordsErrors: Bool) async throws {
         let id = try await bench.post { (context: Context) -> [Int] in
             let one = try await context.waitFor("item", as: Int.self, timeout: .seconds(2))
             return [one, try await context.waitFor("item", as: Int.self, timeout: .seconds(3))]
@@ -44,35 +46,9 @@ import Testing
             NewStep("item", .signal("item", timeout: .after(.seconds(1)))),
             NewStep("item#2", .signal("item", timeout: .after(.seconds(2)))),
         ]
-        try await bench.prepare(id, steps: steps)
+        try await bench.board.prepare(id, steps: steps, recordsErrors: recordsErrors)
         for value in [1, 2] { try await board.signal(.job(id), "item", value: value) }
         #expect(try await bench.finish(id).result(as: [Int].self) == [1, 2])
-        #expect(bench.warnings(with: "ambiguous").isEmpty)
-    }
-
-    @Test(arguments: [false, true])
-    func `identical waits stay with the tasks that ran a step before, and are otherwise ambiguous`(hasSteps: Bool) async throws {
-        let id = try await bench.post { [notes = bench.notes] (context: Context) -> [Int] in
-            let (run, order) = (context.fence, context.job.signals.isEmpty ? ["b", "a"] : ["a", "b"])
-            @Sendable func branch(_ name: String) async throws -> Int {
-                if name == order[1] { await Self.hold(until: "\(run) \(order[0])", in: notes) }
-                if hasSteps { try await context.step(name) {} }
-                let value = try await context.waitFor("approval", as: Int.self)
-                notes.add("\(run) \(name)")
-                // Both tasks live at once.
-                await Self.hold(until: "\(run) \(order[1])", in: notes)
-                return value
-            }
-            async let one = branch("a")
-            async let other = branch("b")
-            let values = try await [one, other]
-            try await context.sleep("rest", for: .zero)
-            return values
-        }
-        for value in [1, 2] { try await board.signal(.job(id), "approval", value: value) }
-        let values = try await bench.finish(id).result(as: [Int].self)
-        #expect(bench.warnings(with: "ambiguous").isEmpty == hasSteps)
-        if hasSteps { #expect(values == [1, 2]) }
     }
 
     @Test func `children are recognised in any order, and a stranger takes the step that is left`() async throws {
@@ -95,10 +71,7 @@ import Testing
         #expect(NewStep("c", calling: NewJob("pack", detailsJSON: Array(details.utf8)), isDetached: false).digest == digest)
     }
 
-    @Test(arguments: [false, true])
-    func `waits end while another task works, also in format 4`(isFormatFour: Bool) async throws {
-        let bench = WorkflowBench(isFinalized: false)
-        bench.board.finalize(onlyFormatFour: isFormatFour)
+    @Test func `waits end while another task works`() async throws {
         let id = try await bench.post { [notes = bench.notes] (context: Context) -> Int in
             async let work: Void = context.step("work") { () -> Void in
                 notes.add("begun")
@@ -141,10 +114,7 @@ import Testing
         #expect(try ended.result(as: Int.self) == 3)
     }
 
-    @Test(arguments: [false, true])
-    func `a signal of the wrong type can be skipped, and one that is left is logged`(isFormatFour: Bool) async throws {
-        let bench = WorkflowBench(isFinalized: false)
-        bench.board.finalize(onlyFormatFour: isFormatFour)
+    @Test func `a signal of the wrong type can be skipped, and one that is left is logged`() async throws {
         let id = try await bench.post { (context: Context) -> Int in
             while true {
                 do { return try await context.waitFor("item", as: Int.self) } catch is JobboardError {}
@@ -195,28 +165,6 @@ import Testing
             #expect(try await bench.ended(hook).state == .complete)
         }
         #expect(bench.notes.all == ["charge", "refund"])
-    }
-
-    @Test(arguments: ["gives up", "gives up after a lost mail", "waits", "fails in a step"])
-    func `a restore calls a failed child again if the handler has only reported that`(reaction: String) async throws {
-        var job = try NewJob("flow", details: 7)
-        job.maxFailures = 1
-        let id = try await bench.post(job) { (context: Context) -> Int in
-            do {
-                return try await context.call("label", NewJob("double", details: -1), as: Int.self)
-            } catch is JobboardWorker.ChildFailed {
-                try await context.step("tell") {}
-                if reaction == "waits" { try await context.waitFor("go") }
-                do {
-                    if reaction != "gives up" { try await context.step("mail") { () -> Void in throw Wrapped(causes: []) } }
-                } catch is Wrapped where reaction != "fails in a step" {}
-                throw JobboardWorker.Reject("no label")
-            }
-        }
-        try await board.signal(.job(id), "go")
-        #expect(try await bench.finish(id).state == .trashed)
-        try await board.restore(id)
-        #expect(try await board.steps(of: id).first?.state == (reaction.hasPrefix("gives up") ? .reopened : .failed))
     }
 
     @Test(arguments: [false, true])

@@ -2,7 +2,7 @@ import Jobboard
 import JobboardTesting
 import Testing
 
-/// Steps at their limits, before format 4, and beside workers that keep them in the checkpoint.
+/// Steps at their limits, and those that are stored in the checkpoint.
 @Suite(.timeLimit(.minutes(5))) struct WorkflowLimitTests {
     private typealias Context = JobboardWorker.Context
 
@@ -10,54 +10,13 @@ import Testing
 
     private static func text(_ json: [UInt8]?) -> String { String(decoding: json ?? [], as: UTF8.self) }
 
-    @Test func `steps stay in the checkpoint until the cluster is finalized, and a wait fails until then`() async throws {
-        let bench = WorkflowBench(isFinalized: false)
-        bench.board.skipSleeps()
+    @Test func `a mark in the checkpoint keeps a step from being repeated`() async throws {
         let id = try await bench.post { [notes = bench.notes] (context: Context) -> Int in
-            try await context.step("a") { () -> Void in notes.add("a") }
-            try await context.sleep("rest", for: .seconds(1))
-            try await context.step("b") { () -> Void in notes.add("b") }
-            try await context.waitFor("go")
+            try await context.step("render") { notes.add("render") }
             return 1
         }
-        try await bench.working { () -> Void in
-            let failed = try await bench.ended(id)
-            #expect(
-                failed.state == .unclaimed && failed.lastFailure?.hasPrefix("unsupported: step 'rest' needs format 4") == true)
-            #expect(failed.steps.isEmpty && Self.text(failed.checkpoint) == #"{"$steps":{"a":null}}"#)
-            bench.board.finalize()
-            bench.board.skipTime(.seconds(10))
-            #expect(try await bench.suspended(id, at: "go").steps.map(\.name) == ["rest", "b", "go"])
-        }
-        #expect(bench.notes.all == ["a", "b"])
-    }
-
-    @Test func `before format 4, a step does not begin if the checkpoint has no space for it`() async throws {
-        let bench = WorkflowBench(isFinalized: false)
-        let id = try await bench.post { [notes = bench.notes] (context: Context) -> Int in
-            try await context.saveCheckpoint(String(repeating: "x", count: 65_530))
-            try await context.step("mail") { () -> Void in notes.add("mail") }
-            return 1
-        }
-        #expect(try await bench.finish(id).state == .trashed)
-        #expect(bench.notes.all.isEmpty)
-    }
-
-    @Test func `a mark in the checkpoint keeps a step from being repeated, also after the upgrade`() async throws {
-        let bench = WorkflowBench(isFinalized: false)
-        let id = try await bench.post { [notes = bench.notes] (context: Context) -> String in
-            try await context.step("render") { () -> String in
-                notes.add("render")
-                return String(repeating: "x", count: 70_000)
-            }
-        }
-        try await bench.working { () -> Void in
-            #expect(Self.text(try await bench.ended(id).checkpoint) == #"{"$steps":{},"$unstored":{"render":1}}"#)
-            bench.board.finalize()
-            try await bench.board.restore(id)
-            #expect(try await bench.ended(id).lastFailure?.contains("has run before") == true)
-        }
-        #expect(bench.notes.all == ["render"])
+        try await bench.board.prepare(id, checkpoint: #"{"$steps":{},"$unstored":{"render":1}}"#)
+        #expect(try await bench.finish(id).lastFailure?.contains("has run before") == true && bench.notes.all.isEmpty)
     }
 
     @Test func `a handler whose large follow-up lacks a dependency runs once`() async throws {
@@ -88,7 +47,7 @@ import Testing
             try await context.waitFor("go")
             return 1
         }
-        try await bench.prepare(
+        try await bench.board.prepare(
             id, steps: [NewStep("both", .value(Array("3".utf8)))], checkpoint: #"{"$steps":{"old":1,"both":2},"$checkpoint":4}"#)
         let waiting = try await bench.working { try await bench.suspended(id, at: "go") }
         #expect(Self.text(waiting.checkpoint) == #"{"$steps":{"old":1},"$checkpoint":[1,3,4]}"#)
@@ -102,30 +61,15 @@ import Testing
             return 1
         }
         let steps: [NewStep] = [NewStep("failed", .error(Array("0".utf8))), NewStep("marked", .unstored)]
-        try await bench.prepare(id, steps: steps, checkpoint: #"{"$steps":{"failed":1,"marked":2}}"#)
+        try await bench.board.prepare(id, steps: steps, checkpoint: #"{"$steps":{"failed":1,"marked":2}}"#, recordsErrors: false)
         let waiting = try await bench.working { try await bench.suspended(id, at: "go") }
         #expect(Self.text(waiting.checkpoint) == #"{"$steps":{"failed":1,"marked":2},"$checkpoint":[1,2]}"#)
         #expect(try waiting.result(ofStep: "failed", as: Int.self) == 1)
     }
 
-    @Test(arguments: ["", "two\nlines", String(repeating: "n", count: 600)])
-    func `a step whose name can't be recorded still runs only once`(name: String) async throws {
-        bench.board.skipSleeps()
-        let id = try await bench.post { [notes = bench.notes] (context: Context) -> Int in
-            let value = try await context.step(name) { () -> Int in
-                notes.add("step")
-                return 5
-            }
-            try await context.sleep("rest", for: .seconds(1))
-            return value
-        }
-        #expect(try await bench.finish(id).result(as: Int.self) == 5)
-        #expect(bench.notes.all == ["step"])
-    }
-
     @Test(arguments: [
-        "was recorded as a value, but the handler now asks for a sleep", "is used twice", "can't wait inside another step",
-        "a step's name must be 1 to 255 bytes", "a signal's name must be", "must be at most 1048576 bytes",
+        "is used twice", "can't wait inside another step",
+        "a signal's name must be", "must be at most 1048576 bytes",
         "a job's name must be 1 to 255 bytes", "a sleep or timeout must be at most", "has no room",
     ])
     func `a mistake trashes the job with a reason, and posts no child`(reason: String) async throws {
@@ -135,18 +79,16 @@ import Testing
                 try await context.step("s") { 1 }
                 try await context.call("s", NewJob("a"))
             case "can't wait inside another step": try await context.step("s") { try await context.waitFor("go") }
-            case "a step's name must be 1 to 255 bytes": try await context.sleep("", for: .seconds(1))
             case "a signal's name must be": try await context.waitFor("s", signal: "a\tb")
             case "must be at most 1048576 bytes":
                 try await context.callAll("s", [NewJob("a"), NewJob("a", details: String(repeating: "x", count: 1 << 20))])
             case "a job's name must be 1 to 255 bytes": try await context.call("s", NewJob(""))
             case "a sleep or timeout must be at most": try await context.sleep("s", for: .seconds(200 * 365 * 86_400))
-            case "has no room": try await context.callAll("s", Array(repeating: NewJob("a"), count: 10_000))
-            default: try await context.sleep("earlier", for: .seconds(1))
+            default: try await context.callAll("s", Array(repeating: NewJob("a"), count: 10_000))
             }
             return 1
         }
-        try await bench.prepare(id, steps: [NewStep("earlier", .value([]))])
+        try await bench.board.prepare(id, steps: [NewStep("earlier", .value([]))])
         let ended = try await bench.finish(id)
         #expect(ended.state == .trashed && ended.lastFailure?.contains(reason) == true, "\(ended.lastFailure ?? "")")
         #expect(ended.steps.allSatisfy { $0.child == nil })
@@ -157,7 +99,7 @@ import Testing
             for name in ["last", "beyond"] { try await context.step(name) { () -> Void in notes.add(name) } }
             return 1
         }
-        try await bench.prepare(id, steps: (1..<10_000).map { NewStep("\($0)", .value([])) })
+        try await bench.board.prepare(id, steps: (1..<10_000).map { NewStep("\($0)", .value([])) })
         #expect(try await bench.finish(id).lastFailure?.contains("can't store step 'beyond'") == true)
         #expect(bench.notes.all == ["last"])
     }

@@ -42,20 +42,6 @@ import Testing
         #expect(ended.steps.map(\.isUnhandled) == [false, false, false, true])
     }
 
-    @Test(arguments: ["first 'reply'", "continueWith"])
-    func `in format 4, a race and a continuation fail before anything is recorded`(call: String) async throws {
-        let bench = WorkflowBench(isFinalized: false)
-        bench.board.finalize(onlyFormatFour: true)
-        let id = try await bench.post { (context: Context) -> Int in
-            guard try await context.version("new") else { return 0 }
-            if call == "continueWith" { try await context.continueWith(1) }
-            return try await context.first("reply", .call(NewJob("double", details: 1))).index
-        }
-        let failed = try await bench.finish(id)
-        #expect(failed.lastFailure?.hasPrefix("unsupported: \(call) needs format 5") == true)
-        #expect(failed.steps.map(\.name) == ["$version:new"])
-    }
-
     @Test func `a loop that continues receives each signal once, and a leftover one is logged`() async throws {
         let id = try await bench.post { (context: Context) -> Int in
             let balance = try context.job.details(as: Int.self)
@@ -78,7 +64,7 @@ import Testing
             if continues { try await context.continueWith(0) }
             return 0
         }
-        try await bench.prepare(id, steps: [NewStep("item", .signal("item"))])
+        try await bench.board.prepare(id, steps: [NewStep("item", .signal("item"))])
         try await board.signal(.job(id), "item", value: 3)
         #expect(try await bench.finish(id).result(as: Int.self) == (continues ? 3 : 0))
         #expect(bench.warnings(with: "not received").count == (continues ? 0 : 1))
@@ -95,8 +81,9 @@ import Testing
         #expect(ended.state == .trashed && ended.lastFailure?.contains(reason) == true)
     }
 
-    @Test(arguments: [([], true), (["inner", "outer"], true), (["inner", "outer", "fax"], false)] as [([String], Bool)])
-    func `a version is false only for a job that had passed it, and stays`(earlier: [String], isNew: Bool) async throws {
+    @Test(
+        arguments: [([], true), (["outer"], true), (["inner", "outer"], true), (["outer", "fax"], false)] as [([String], Bool)])
+    func `a version is false for a job that may have passed it, and stays`(earlier: [String], isNew: Bool) async throws {
         board.skipSleeps()
         let id = try await bench.post { (context: Context) -> [Bool] in
             try await context.step("outer") { () -> Void in try await context.step("inner") {} }
@@ -105,7 +92,7 @@ import Testing
             try await context.sleep("rest", for: .seconds(1))
             return [byMail, try await context.version("mail")]
         }
-        try await bench.prepare(id, steps: earlier.map { NewStep($0, .value([])) })
+        try await bench.board.prepare(id, steps: earlier.map { NewStep($0, .value([])) })
         #expect(try await bench.finish(id).result(as: [Bool].self) == [isNew, isNew])
         #expect(bench.warnings(with: "version").isEmpty)
     }
@@ -115,7 +102,7 @@ import Testing
             try await context.step("fax") {}
             return try await context.step("more") { 1 }
         }
-        try await bench.prepare(id, steps: [NewStep("$version:mail", .value(Array("true".utf8)))])
+        try await bench.board.prepare(id, steps: [NewStep("$version:mail", .value(Array("true".utf8)))])
         #expect(try await bench.finish(id).state == .complete)
         #expect(bench.warnings(with: "version 'mail'").count == 1)
     }

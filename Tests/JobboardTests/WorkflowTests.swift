@@ -234,7 +234,7 @@ import Testing
     @Test func `the error of a step is reported although a wait has unwound the run`() async throws {
         let id = try await bench.post { (context: Context) -> Int in
             do {
-                try await context.step("ask") { () -> Void in throw Declined() }
+                try await context.step("ask", keepsError: true) { () -> Void in throw Declined() }
             } catch {
                 try? await context.waitFor("go")
                 throw error
@@ -242,14 +242,14 @@ import Testing
             return 1
         }
         let failed = try await bench.working { () -> Job in
-            try await bench.job(id) { $0.failures > 0 || $0.suspension != nil }
+            try await bench.job(id) { $0.state == .trashed || $0.suspension != nil }
         }
-        #expect(failed.lastFailure == "no money" && failed.suspension == nil)
+        #expect(failed.lastFailure == "step 'ask' failed with Declined: no money" && failed.suspension == nil)
     }
 
     @Test func `a handler that deals with the error of a step can wait, also until a time`() async throws {
         let id = try await bench.post { (context: Context) -> Int in
-            try? await context.step("ask") { () -> Void in throw Declined() }
+            try? await context.step("ask", keepsError: true) { () -> Void in throw Declined() }
             return try await context.waitFor("go", as: Int.self, until: context.job.createdOn.adding(milliseconds: 60_000))
         }
         try await bench.working { () -> Void in

@@ -9,12 +9,11 @@ struct LayerTests {
     /// For each folder, the others whose types it may name. The client itself is at the top, in ".".
     private static let below: [String: Set<String>] = [
         "Values": [],
-        "Guesses": [],
         "Core": ["Values"],
         "Replay": ["Values"],
         "Shell": ["Values", "Core"],
         ".": ["Values", "Core", "Shell"],
-        "Worker": ["Values", "Core", ".", "Replay", "Guesses"],
+        "Worker": ["Values", "Core", ".", "Replay"],
     ]
 
     /// Settings that the sockets need, and whose public names nest them in the client.
@@ -65,9 +64,9 @@ struct LayerTests {
         }
     }
 
-    @Test func `only the guesses use reflection and the identity of tasks`() {
-        for file in files where layer(of: file) != "Guesses" {
-            #expect(words(of: file).intersection(["Mirror", "withUnsafeCurrentTask"]).isEmpty, "\(file.path)")
-        }
+    @Test func `nothing uses reflection, and only the origin of a request has the identity of a task`() {
+        #expect(files.filter { words(of: $0).contains("Mirror") }.isEmpty)
+        let users = files.filter { words(of: $0).contains("withUnsafeCurrentTask") }
+        #expect(users.map(\.path) == [Self.library + "Worker/Steps/StepStore.swift"])
     }
 }

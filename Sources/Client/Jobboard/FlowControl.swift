@@ -8,8 +8,6 @@ import WireFormat
 /// try await flow.setPolicy(GroupPolicy(running: 2, rates: [.init(30, per: .seconds(60))]), for: "customer:*")
 /// try await flow.set(Schedule("nightly", .cron("0 2 * * *", timeZone: "Europe/Berlin"), job: NewJob("backup")))
 /// ```
-///
-/// Changes throw `unsupported` until the cluster has format 2.
 public struct FlowControl: Sendable {
     private let board: String
     private let send: @Sendable (Command) async throws(JobboardError) -> Outcome

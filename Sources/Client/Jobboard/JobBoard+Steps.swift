@@ -30,30 +30,3 @@ extension JobBoard {
         return steps
     }
 }
-
-// Implementations that were written before these calls existed still compile.
-extension JobBoard {
-    /// Throws `unsupported`. A worker then keeps the results of steps in the checkpoint.
-    @discardableResult
-    public func record(
-        _ steps: [NewStep], of id: JobID, worker: String, fence: UInt64?, childBoard: String?, suspendingFor wait: StepWait?,
-        board: String?, timeout: Duration?
-    ) async throws(JobboardError) -> Job {
-        throw JobboardError(.unsupported, "\(Self.self) does not record steps")
-    }
-
-    /// Throws `unsupported`.
-    @discardableResult
-    public func signal(
-        _ target: SignalTarget, _ name: String, json: [UInt8], board: String?, timeout: Duration?
-    ) async throws(JobboardError) -> Job {
-        throw JobboardError(.unsupported, "\(Self.self) does not send signals")
-    }
-
-    /// Throws `unsupported`.
-    public func stepsPage(
-        of id: JobID, from offset: Int, limit: Int, board: String?, timeout: Duration?
-    ) async throws(JobboardError) -> StepsPage {
-        throw JobboardError(.unsupported, "\(Self.self) does not list steps")
-    }
-}

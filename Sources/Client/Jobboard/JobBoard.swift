@@ -203,35 +203,3 @@ extension JobBoard {
         })
     }
 }
-
-// Implementations that were written before these calls existed still compile.
-extension JobBoard {
-    /// Throws `unsupported`.
-    @discardableResult
-    public func extend(
-        _ id: JobID, worker: String, fence: UInt64?, lease: Duration?, progressJSON: [UInt8]?, checkpoint: [UInt8]?,
-        board: String?, timeout: Duration?
-    ) async throws(JobboardError) -> Job {
-        throw JobboardError(.unsupported, "\(Self.self) does not store checkpoints")
-    }
-
-    /// Throws `unsupported`.
-    @discardableResult
-    public func cancel(_ id: JobID, board: String?, timeout: Duration?) async throws(JobboardError) -> Job {
-        throw JobboardError(.unsupported, "\(Self.self) does not cancel jobs")
-    }
-
-    /// Throws `unsupported`.
-    public func parentsPage(
-        of id: JobID, cursor: String, limit: Int, board: String?, timeout: Duration?
-    ) async throws(JobboardError) -> RelatedJobs {
-        throw JobboardError(.unsupported, "\(Self.self) does not list parents")
-    }
-
-    /// Throws `unsupported`.
-    public func dependantsPage(
-        of id: JobID, cursor: String, limit: Int, board: String?, timeout: Duration?
-    ) async throws(JobboardError) -> RelatedJobs {
-        throw JobboardError(.unsupported, "\(Self.self) does not list dependants")
-    }
-}

@@ -57,7 +57,7 @@ extension JobboardClient {
     ///   - resets: true if what is nil goes back to the cluster's default.
     ///   - board: nil for the client's board.
     /// - Throws: `invalid_argument`; `overloaded` if the cluster can't remember as much for all boards, or too many have
-    /// settings; `unsupported` for `maxBytes` before format 5.
+    /// settings.
     public func configure(
         _ settings: BoardSettings, resets: Bool = false, board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) {

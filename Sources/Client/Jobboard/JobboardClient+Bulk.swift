@@ -137,8 +137,7 @@ extension JobboardClient {
         }
         let first = await check(from: nil, timeout: request.purgesComplete ? min(timeout, archiveTime * 4) : timeout)
         guard first.notices.isPartial, first.isInArchive else { return first.notices }
-        // With the greatest position as its last, a search on a node of 0.5.0 would never be complete.
-        var notices = await check(from: BulkPreview.Cursor(onlyMemoryAfter: 0, last: .max - 1), timeout: timeout).notices
+        var notices = await check(from: BulkPreview.Cursor(onlyMemoryAfter: 0, last: .max), timeout: timeout).notices
         for stored in first.notices.warnings {
             let isKnown = notices.warnings.contains { $0.job == stored.job && $0.text == stored.text }
             if !isKnown { notices.warnings.tally(BulkNotice(job: stored.job, kind: stored.kind, text: stored.text)) }

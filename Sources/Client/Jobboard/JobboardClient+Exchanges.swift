@@ -8,22 +8,14 @@ extension JobboardClient {
     /// Carries out independent operations in order, and returns the outcome of each.
     /// - Parameter number: makes a retry exact even if it comes through another gateway.
     /// - Parameter isRepeated: without a number, has the exchange logged even if it has no effect, which uses up its key.
-    /// - Throws: `unsupported` before format 4; `session_expired` if the number's session is gone.
+    /// - Throws: `session_expired` if the number's session is gone.
     package func exchange(
         _ operations: [Command], as number: CallerNumber? = nil, isRepeated: Bool = false, timeout: Duration? = nil
     ) async throws(JobboardError) -> [Outcome] {
-        func work(_ operations: [Command]) -> Work {
-            if let number { return .numbered(.exchange(operations), number) }
-            return isRepeated ? .repeated(.exchange(operations)) : .write(.exchange(operations))
-        }
-        var reply = await ask(work(operations), timeout: timeout)
-        // A leader of an earlier version refuses the whole exchange for an operation that it can't decode.
-        if case .failed(let error) = reply, error.code == .unsupported,
-            operations.contains(where: { $0.refusalByOlderLeader != nil })
-        {
-            let decodable = operations.map { $0.refusalByOlderLeader.map(Command.refusing) ?? $0 }
-            reply = await ask(work(decodable), replacing: work(operations), timeout: timeout)
-        }
+        let command = Command.exchange(operations)
+        let work: Work =
+            if let number { .numbered(command, number) } else if isRepeated { .repeated(command) } else { .write(command) }
+        let reply = await ask(work, timeout: timeout)
         guard case .exchanged(var outcomes) = try reply.outcome(), outcomes.count == operations.count else {
             throw .unexpectedResponse
         }
@@ -55,7 +47,7 @@ extension JobboardClient {
     }
 
     /// Opens a session in which a caller numbers its exchanges.
-    /// - Throws: `overloaded` if the cluster has too many; `unsupported` before format 4.
+    /// - Throws: `overloaded` if the cluster has too many.
     package func openCallerSession() async throws(JobboardError) -> SessionToken {
         let token = SessionToken(high: .random(in: 0...(.max)), low: .random(in: 0...(.max)))
         let command = Command.openSession(SessionKey(high: 0, low: 0), ttlMilliseconds: Self.callerSessionMilliseconds)
@@ -73,8 +65,4 @@ extension JobboardClient {
             guard error.code == .sessionExpired else { throw error }
         }
     }
-}
-
-extension Command {
-    fileprivate var refusalByOlderLeader: JobboardError? { recordsErrors ? .attemptsNeedFormatSix : refusalBeforeFormatFive }
 }

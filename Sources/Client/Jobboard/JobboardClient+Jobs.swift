@@ -86,7 +86,7 @@ extension JobboardClient {
     /// Renews the lease of a claim, and stores a checkpoint that later claims of the job get.
     /// - Parameter checkpoint: JSON text of at most 64 KiB. Empty removes the job's checkpoint, and nil leaves it as it is.
     /// - Returns: the job without its checkpoint.
-    /// - Throws: `not_found`, `not_claimed`, `not_owner`, `stale_fence`, `too_large`; `unsupported` before format 3.
+    /// - Throws: `not_found`, `not_claimed`, `not_owner`, `stale_fence`, `too_large`.
     @discardableResult
     public func extend(
         _ id: JobID, worker: String, fence: UInt64? = nil, lease: Duration? = nil, progressJSON: [UInt8]? = nil,
@@ -127,8 +127,7 @@ extension JobboardClient {
             timeout: timeout)
     }
 
-    /// Gives back a claimed job whose work has not begun. The claim then does not count in the job's `claims`. Before format 4,
-    /// this is a plain `abandon`.
+    /// Gives back a claimed job whose work has not begun. The claim then does not count in the job's `claims`.
     /// - Throws: `not_found`, `not_claimed`, `not_owner`, `stale_fence`.
     @discardableResult
     public func abandonUnstarted(
@@ -143,7 +142,7 @@ extension JobboardClient {
     /// is remembered, the answer is the same if the follow-up jobs have the same ids. The first result stays.
     /// - Parameters:
     ///   - fence: as for `extend`.
-    ///   - resultJSON: a result to keep with the job, as JSON text of at most 1 MiB, or 256 KiB before format 4.
+    ///   - resultJSON: a result to keep with the job, as JSON text of at most 1 MiB.
     ///   - followUps: jobs to post to the same board in the same atomic step.
     ///   - board: as for `claim`.
     /// - Returns: the complete job, whose `followUps` are the ids of the jobs posted with it.

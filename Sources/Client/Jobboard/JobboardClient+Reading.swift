@@ -59,7 +59,7 @@ extension JobboardClient {
     }
 
     /// A board's complete jobs in the archive that meet a filter, with their details and results, the most recently consumed
-    /// first. The cluster must have format 4. `JobSequence.onLostRanges` tells of lost parts of the archive, which it skips.
+    /// first. `JobSequence.onLostRanges` tells of lost parts of the archive, which it skips.
     /// - Parameter board: nil for the board that the filter names, or else the client's.
     public func storedJobs(matching filter: JobFilter = JobFilter(), board: String? = nil) -> JobSequence {
         var query = JobsQuery(board: board ?? filter.board ?? self.board, filter: filter, limit: 1000)

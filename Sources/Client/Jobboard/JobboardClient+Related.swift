@@ -33,7 +33,7 @@ extension JobboardClient {
     }
 }
 
-// Before format 4, each node stores finished jobs for itself, so one may lack a job that another has.
+// Without an archive plan, each node stores finished jobs for itself, so one may lack a job that another has.
 extension JobboardClient {
     /// The longest that a node which is down delays the answer.
     private static let otherNodesTimeout = Duration.seconds(2)

@@ -17,7 +17,7 @@ extension JobboardClient {
     }
 
     /// Moves a job to the trash, whether it waits or runs; see `JobBoard`. Repeating it succeeds.
-    /// - Throws: `not_found`; `unclaimable` with the reason `complete`; `unsupported` until the cluster has format 3.
+    /// - Throws: `not_found`; `unclaimable` with the reason `complete`.
     @discardableResult
     public func cancel(_ id: JobID, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> Job {
         let board = board ?? self.board

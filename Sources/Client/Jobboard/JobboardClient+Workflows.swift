@@ -18,7 +18,7 @@ public struct StepsPage: Sendable, Equatable {
     }
 }
 
-// These calls need format 4, and throw `unsupported` before. A `JobboardWorker` makes most of them for its handlers.
+// A `JobboardWorker` makes most of these calls for its handlers.
 extension JobboardClient {
     /// Adds steps to a claimed job, all or none. A step whose name the job already has is left out, so a repeated call is
     /// harmless.
@@ -84,7 +84,7 @@ extension JobboardClient {
     }
 
     /// A page of the steps that were settled after the one with this `JobStep.order`, in that order. There are more if `next` is
-    /// not nil. Needs format 5.
+    /// not nil.
     package func stepsPage(
         of id: JobID, settledAfter order: UInt64, limit: Int = 1000, board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> StepsPage {

@@ -142,34 +142,16 @@ public final class JobboardClient: Sendable {
     func ask(_ work: Work, timeout: Duration?) async -> Reply {
         let timeout = timeout?.clampedNanoseconds ?? defaultTimeout
         guard let idempotencyKey else { return await outbox.ask(work, for: caller, timeout: timeout) }
-        return await ask(work, under: idempotencyKey, of: work.keyedCommand, timeout: timeout)
+        return await ask(work, under: idempotencyKey, timeout: timeout)
     }
 
-    /// Makes a call in place of one that the cluster can't decode. It has the same idempotency key, so either repeats the other.
-    func ask(_ work: Work, replacing original: Work, timeout: Duration?) async -> Reply {
-        guard let idempotencyKey else { return await ask(work, timeout: timeout) }
-        let timeout = timeout?.clampedNanoseconds ?? defaultTimeout
-        return await ask(work, under: idempotencyKey, of: original.keyedCommand, timeout: timeout)
-    }
-
-    private func ask(_ work: Work, under idempotencyKey: String, of command: Command?, timeout: Int64) async -> Reply {
+    private func ask(_ work: Work, under idempotencyKey: String, timeout: Int64) async -> Reply {
         var key: IdempotencyKey?
-        if let command {
+        if let command = work.keyedCommand {
             if let refusal = IdempotencyKey.refusal(of: idempotencyKey) { return .failed(refusal) }
             key = IdempotencyKey(idempotencyKey, for: command)
         }
-        var reply = await outbox.ask(work, key: key, for: caller, timeout: timeout)
-        // A leader of an earlier version doesn't know the mark.
-        if let marked = key, marked.isAutomatic, case .failed(let error) = reply, error.code == .unsupported {
-            reply = await outbox.ask(work, key: marked.unmarked, for: caller, timeout: timeout)
-        }
-        // A client or gateway of an earlier version may have made the first request.
-        if case .response(.outcome(.refused(let error))) = reply, error.code == .idempotencyKeyReused,
-            let spaced = command.flatMap({ IdempotencyKey(idempotencyKey, for: $0, keepsSpaces: true) }),
-            spaced.content != key?.content
-        {
-            reply = await outbox.ask(work, key: spaced.unmarked, for: caller, timeout: timeout)
-        }
+        let reply = await outbox.ask(work, key: key, for: caller, timeout: timeout)
         if case .response(.replayed) = reply { onReplay?() }
         return reply
     }

@@ -193,5 +193,3 @@ extension InMemoryJobBoard {
         return try answer.get()
     }
 }
-
-extension InMemoryJobBoard: UnstartedJobBoard {}

@@ -13,9 +13,3 @@ extension InMemoryJobBoard: TrashingJobBoard {
         return job
     }
 }
-
-extension InMemoryJobBoard: ListingJobBoard {
-    package func unfinishedJobs(on board: String) -> JobSequence { jobs(matching: JobsQuery(board: board)) }
-    package func current(_ job: Job) async -> Job? { try? await self.job(job.id, board: job.board) }
-    package func group(of job: Job) async -> GroupStatus? { await flowControl(board: job.board).group(of: job) }
-}

@@ -52,15 +52,19 @@ extension InMemoryJobBoard {
     }
 }
 
-extension InMemoryJobBoard: RacingJobBoard {
-    package func claimSeeingRaces(
-        worker: String, count: Int, wait: Duration, session: JobSession, priorities: JobPriorities, name: String?, board: String?,
-        support: StepSupport
+extension InMemoryJobBoard: WorkerBoard {
+    package func unfinishedJobs(on board: String) -> JobSequence { jobs(matching: JobsQuery(board: board)) }
+    package func current(_ job: Job) async -> Job? { try? await self.job(job.id, board: job.board) }
+    package func group(of job: Job) async -> GroupStatus? { await flowControl(board: job.board).group(of: job) }
+
+    package func claimForWorker(
+        _ worker: String, count: Int, wait: Duration, session: JobSession, priorities: JobPriorities, name: String?,
+        board: String?
     ) async throws(JobboardError) -> [Job] {
         var want = ClaimNext(
             board: board ?? self.name, who: worker, count: UInt32(clamping: count), priorities: priorities, name: name,
             session: session.secret)
-        want.stepSupport = support
+        want.stepSupport = .attempts
         return try await self.wait(for: .claim(want), upTo: wait)
     }
 

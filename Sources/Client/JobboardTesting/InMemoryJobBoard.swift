@@ -26,22 +26,13 @@ public final class InMemoryJobBoard: NotifyingJobBoard {
     /// - Parameters:
     ///   - name: the board that a call uses if it names none.
     ///   - clock: pass one to share it with other boards or workers.
-    public convenience init(name: String = "default", clock: VirtualClock = VirtualClock()) {
-        self.init(name: name, clock: clock, isFinalized: true)
-    }
-
-    /// - Parameter isFinalized: false for the rules of format 3, until `finalize`.
-    package init(name: String = "default", clock: VirtualClock = VirtualClock(), isFinalized: Bool) {
+    public init(name: String = "default", clock: VirtualClock = VirtualClock()) {
         self.name = name
         self.clock = clock
-        state = Mutex(InMemoryState(at: clock.now.elapsed, isFinalized: isFinalized))
+        state = Mutex(InMemoryState(at: clock.now.elapsed))
         clock.whenMoved { [weak self] now in
             self?.change { state in state.move(to: now.elapsed) }
         }
-    }
-
-    package func finalize(onlyFormatFour: Bool = false) {
-        change { $0.finalize(onlyFormatFour: onlyFormatFour) }
     }
 
     /// False after `close`.

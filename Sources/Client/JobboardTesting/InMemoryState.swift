@@ -54,13 +54,11 @@ struct InMemoryState: Sendable {
     private(set) var isClosed = false
     var skipsSleeps = false
 
-    init(at now: Duration, isFinalized: Bool) {
+    init(at now: Duration) {
         self.now = now
-        machine.raise(to: isFinalized ? .newest : .three)
+        machine.raise(to: .newest)
         beginBlock()
     }
-
-    mutating func finalize(onlyFormatFour: Bool) { machine.raise(to: onlyFormatFour ? .four : .newest) }
 
     mutating func skip(_ duration: Duration) {
         skipped += .milliseconds(min(duration.clampedMilliseconds, BoardLimits().delayMilliseconds))
@@ -75,7 +73,7 @@ struct InMemoryState: Sendable {
         guard claims.allSatisfy({ isIdle($0.worker, claims: $0.count) }) else { return false }
         guard date < target else { return true }
         let leap = UInt64(max(1, min(target, machine.nextWake ?? target).milliseconds - date.milliseconds))
-        if machine.format.has(.testClock) { _ = apply(.prolongClaims(milliseconds: leap)) }
+        _ = apply(.prolongClaims(milliseconds: leap))
         skip(.milliseconds(leap))
         return false
     }
@@ -236,10 +234,8 @@ struct InMemoryState: Sendable {
         var events: [JobEvent] = []
         defer { publish(events) }
         var command = skipsSleeps ? command.skippingSleeps : command
-        // As a client asks, and a leader passes on.
-        command.stepSupport = machine.format.has(.workflows) ? max(command.stepSupport, .steps) : .checkpoint
-        if !machine.format.has(.attempts) { command = command.withoutAttemptSupport }
-        if !machine.format.has(.commandHints) { command = command.withoutHints }
+        // As a client asks.
+        command.stepSupport = max(command.stepSupport, .steps)
         // The board rules want a session, but no command is ever sent twice here. So if the session has expired, a new one will
         // do.
         for _ in 0..<2 {

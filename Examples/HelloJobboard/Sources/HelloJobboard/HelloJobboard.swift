@@ -23,7 +23,7 @@ struct HelloJobboard {
             }
 
             // The worker renews its claim while the handler runs. If the handler throws, the job is given back as a failure.
-            let worker = JobboardWorker(board: client, name: "hello-worker", configuration: .init(strict: true))
+            let worker = JobboardWorker(board: client, name: "hello-worker")
             worker.register("resize", Resize.self) { resize, context in
                 print("\(context.worker) resizes \(resize.file) to \(resize.width), fence \(context.fence)")
                 return ["bytes": resize.width * 100]

@@ -34,7 +34,7 @@ public func requestThumbnail(_ resize: Resize, for order: String, from client: J
 public func makeWorker(
     name: String, board: any JobBoard, clock: some Clock<Duration> = ContinuousClock()
 ) -> JobboardWorker {
-    var configuration = JobboardWorker.Configuration(strict: true)
+    var configuration = JobboardWorker.Configuration()
     configuration.concurrency = 4
     let worker = JobboardWorker(
         board: board, name: name, configuration: configuration, middleware: [JobboardWorker.MetricsMiddleware()], clock: clock)

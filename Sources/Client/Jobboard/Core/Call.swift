@@ -183,16 +183,6 @@ package enum Work: Sendable {
         }
     }
 
-    /// Whether the request is about steps, signals or `on_trash`.
-    var isOfWorkflows: Bool {
-        switch self {
-        case .write(.workflow), .read(.flow(_, .steps), _): true
-        case .write(.flow(_, .setSchedule(let schedule))): schedule.job.workflow != nil
-        case .write(let command): command.facts.newJobs.contains { $0.workflow != nil }
-        default: false
-        }
-    }
-
     /// The request as an operation of an exchange.
     var operation: Command? {
         switch self {

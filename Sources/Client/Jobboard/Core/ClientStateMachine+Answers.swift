@@ -12,10 +12,6 @@ extension ClientStateMachine {
         guard number != Self.pingNumber else { return pingWasAnswered(health, now: now) }
         guard let call = calls.find(number), call.isOnWire else { return awaitAnswer(now: now) }
         switch response {
-        case .outcome(.refused(let error)) where error.code == .unsupported && call.needsFormatFour:
-            formatIsTooOld(number, now: now)
-        case .failed(let error) where error.code == .unsupported && error.outcome == .notApplied && call.needsFormatFour:
-            formatIsTooOld(number, now: now)
         case .elsewhere(let elsewhere):
             takeBack(number)
             redirected(elsewhere, number, now: now)
@@ -110,20 +106,6 @@ extension ClientStateMachine {
         default:
             var error = error
             if !calls[number].work.changes, error.outcome == .unknown { error.outcome = .notApplied }
-            // A node that can't decode a request names only an unknown tag or flag.
-            if error.code == .unsupported, case .ready(_, let health) = state, health.exchangesFrom == .never,
-                calls[number].work.isOfWorkflows
-            {
-                error.message = "workflows need format 4; upgrade all nodes and run 'jobboard upgrade finalize'"
-            }
-            if error.code == .unsupported, case .write(.configure(_, let settings, _)) = calls[number].work,
-                settings.maxBytes != nil
-            {
-                error.message = "max_bytes needs format 5; upgrade all nodes and run 'jobboard upgrade finalize'"
-            }
-            if error.code == .unsupported, let refusal = calls[number].work.keyedCommand?.refusalBeforeFormatFive {
-                error.message = refusal.message
-            }
             // Access is denied before the node looks for the answer to an earlier copy.
             if calls[number].uncertain, error.code == .unauthorized || error.code == .forbidden { error.outcome = .unknown }
             settle(number, .failed(error), actions: &actions)

@@ -60,7 +60,7 @@ extension ClientStateMachine {
         }
         let before = (onWire.prompt, onWire.waiting)
         for name in SessionLane.Name.allCases { unpark(name) }
-        if !gathered.isEmpty, !mayShare(health, now: now) {
+        if !gathered.isEmpty, !mayShare(health) {
             queue.prepend(contentsOf: gathered)
             gathered.removeAll()
         }
@@ -73,15 +73,12 @@ extension ClientStateMachine {
                 dissolve(number, alone: false)
                 continue
             }
-            if call.sharing.bytes != nil, call.identity == nil, !call.uncertain, mayShare(health, now: now) {
+            if call.sharing.bytes != nil, call.identity == nil, !call.uncertain, mayShare(health) {
                 gathered.append(number)
                 continue
             }
-            // An earlier copy went to the leader of a later term, so the answer of this leader would not be conclusive. Nor
-            // would an older follower's refusal of an exchange.
-            guard call.addressed.allows(health.term),
-                call.sharing.members.isEmpty || health.term > 0 || health.exchangesFrom < .never
-            else {
+            // An earlier copy went to the leader of a later term, so the answer of this leader would not be conclusive.
+            guard call.addressed.allows(health.term) else {
                 early.append(number)
                 continue
             }
@@ -207,19 +204,17 @@ extension ClientStateMachine {
         let milliseconds = UInt32((wait + 999_999) / 1_000_000)
         switch call.work {
         case .write(let command), .repeated(let command):
-            guard let numbered = identified(call, number, readable(toSend(command, of: call, now: now)), now: now) else {
-                return nil
-            }
+            guard let numbered = identified(call, number, toSend(command, of: call), now: now) else { return nil }
             call.addressed.sent(to: term)
             return .write(numbered, Sending(term: term, isRepeated: call.uncertain || call.work.isRepeated))
         case .numbered(let command, let given):
             call.addressed.sent(to: term)
             return .write(
                 SessionCommand(
-                    session: 0, sequence: given.number, acknowledgedBelow: given.acknowledgedBelow, command: readable(command)),
+                    session: 0, sequence: given.number, acknowledgedBelow: given.acknowledgedBelow, command: command),
                 Sending(term: term, isRepeated: call.uncertain || given.isRepeated, session: given.session))
         case .claimNext(let claim, _):
-            guard let numbered = identified(call, number, readable(.claimNext(claim)), now: now) else { return nil }
+            guard let numbered = identified(call, number, .claimNext(claim), now: now) else { return nil }
             call.addressed.sent(to: term)
             return .write(numbered, Sending(term: term, isRepeated: call.uncertain, waitMilliseconds: milliseconds))
         case .openSession(let lane): return present(lane, resumed: false)
@@ -231,14 +226,6 @@ extension ClientStateMachine {
         case .waitForClaimable(let board, _): return .waitForClaimable(board: board, milliseconds: milliseconds)
         case .waitForEnd(let board, let job, _): return .waitForEnd(board: board, job: job, milliseconds: milliseconds)
         }
-    }
-
-    /// A node of an older version would refuse the flags that it doesn't know.
-    private func readable(_ command: consuming Command) -> Command {
-        guard case .ready(_, let health) = state, !health.knowsAttempts else { return command }
-        if health.knowsHints { return command.withoutAttemptSupport }
-        if health.exchangesFrom == .never { command.stepSupport = .checkpoint }
-        return command.withoutHints
     }
 
     /// The command with its identity. A command that may have taken effect keeps the identity it was sent with, even if that

@@ -17,6 +17,11 @@ extension ClientStateMachine {
             let cause = JobboardError.Cause(.otherCluster, "\(node) belongs to cluster '\(hello.cluster)'", at: node)
             return leave(node, because: cause, now: now, actions: &actions)
         }
+        // A node that is recovering, or refuses the token, names neither a leader nor what it knows.
+        guard hello.knowsAttempts || hello.leader == nil else {
+            endCalls(with: .olderCluster, now: now, actions: &actions)
+            return leave(node, because: .init(.other, "\(node) is older than 0.6.0", at: node), now: now, actions: &actions)
+        }
         if configuration.learnsNodes { directory.learned(members: hello.members, fromLeader: hello.term > 0) }
         state = .ready(node, Health(hello, now: now))
         attempts.inquiry = nil

@@ -56,8 +56,7 @@ extension ClientStateMachine {
         // The silent node may be a relay, or one that a new connection has reached by chance.
         if directory.balancer == node {
             guard let term, leader == directory.unreachableLeader, hello.term <= term else { return true }
-            // Older nodes send no sign of life while a large request arrives, and the ping is behind it.
-            return hello.term > 0 && calls.numbers { $0.isOnWire && $0.work.operation?.facts.bodyBytes ?? 0 > 16 << 10 }.isEmpty
+            return hello.term > 0
         }
         guard leader != node, leader != directory.unreachableLeader, directory.trusts(leader, now: now) else { return false }
         // A follower may be out of date, so a leader is left only for the leader of a later term.

@@ -7,12 +7,10 @@ import WireFormat
 extension ClientStateMachine {
     private static var maxOperations: Int { 128 }
     private static var maxBytes: Int { 64 << 10 }
-    /// How long single commands are sent after a cluster has refused an exchange for its format.
-    private static var pauseForOldFormat: Int64 { .milliseconds(10_000) }
 
     /// An exchange is made only if it can be sent at once, so that a call that is cancelled in the queue has no effect.
-    func mayShare(_ health: Health, now: Moment) -> Bool {
-        health.exchangesFrom <= now && health.term > 0 && lanes[SessionLane.Name.prompt.rawValue].room >= Self.maxOperations
+    func mayShare(_ health: Health) -> Bool {
+        health.term > 0 && lanes[SessionLane.Name.prompt.rawValue].room >= Self.maxOperations
     }
 
     /// Sends the gathered calls once they are worth an exchange beside those that are in flight. So a lone call goes at once,
@@ -54,11 +52,7 @@ extension ClientStateMachine {
     }
 
     /// The command as this copy has it.
-    func toSend(_ command: Command, of call: Call<Waiter>, now: Moment) -> Command {
-        if case .abandonUnstarted(let claim, let delay) = command, case .ready(_, let health) = state, now < health.exchangesFrom
-        {
-            return .abandon(claim, delayMilliseconds: delay, failure: nil)
-        }
+    func toSend(_ command: Command, of call: Call<Waiter>) -> Command {
         guard call.sharing.openMembers < call.sharing.members.count else { return command }
         // A call that has ended is not sent again.
         let gone = Command.refuse(.cancelled(outcome: .notApplied))
@@ -115,23 +109,5 @@ extension ClientStateMachine {
             if alone { call.sharing.bytes = nil }
             if call.waiter == nil, call.work.claims { remove(member) } else { queue.prepend(member) }
         }
-    }
-
-    /// The call is sent again in the forms that every format has.
-    mutating func formatIsTooOld(_ number: UInt64, now: Moment) {
-        guard case .ready(_, let health) = state else { return }
-        health.exchangesFrom = max(health.exchangesFrom, now.adding(Self.pauseForOldFormat))
-        guard calls[number].sharing.members.isEmpty else { return dissolve(number, alone: false) }
-        renumber(number)
-        calls[number].uncertain = false
-        calls[number].addressed.noneIsLeft()
-        requeue(number)
-    }
-}
-
-extension Call {
-    /// Whether the state machine sends it in another form to a cluster of an older format.
-    var needsFormatFour: Bool {
-        if case .write(.abandonUnstarted) = work { true } else { !sharing.members.isEmpty }
     }
 }

@@ -28,14 +28,18 @@ extension ClientStateMachine {
     package mutating func close(now: Moment, actions: inout Actions<Waiter>) {
         guard closingUntil == nil else { return pump(now: now, actions: &actions) }
         closingUntil = now.adding(Configuration.closeTimeout)
+        endCalls(with: Self.closedError(effect: .notApplied), now: now, actions: &actions)
+        pump(now: now, actions: &actions)
+    }
+
+    /// Gives every caller this error, with the outcome of its own call.
+    mutating func endCalls(with error: JobboardError, now: Moment, actions: inout Actions<Waiter>) {
         for number in calls.numbers(where: { $0.waiter != nil }) {
-            let call = calls[number]
-            if let waiter = call.waiter {
-                actions.completions.append(.init(waiter: waiter, reply: .failed(Self.closedError(effect: call.effect))))
-            }
+            var own = error
+            own.outcome = calls[number].effect
+            if let waiter = calls[number].waiter { actions.completions.append(.init(waiter: waiter, reply: .failed(own))) }
             dismiss(number, now: now, actions: &actions)
         }
-        pump(now: now, actions: &actions)
     }
 
     /// Closes the connection once nothing is left to give back, or when the time for it is up.

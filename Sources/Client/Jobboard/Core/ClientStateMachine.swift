@@ -97,17 +97,10 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         var move: String?
         /// The term that the node leads; 0 if it leads none.
         var term: UInt64
-        /// From when exchanges and unstarted claims may be sent; never to a node of an older version.
-        var exchangesFrom: Moment
-        let knowsHints: Bool
-        let knowsAttempts: Bool
 
         init(_ hello: ClientHello, now: Moment, move: String? = nil) {
             term = hello.term
             silentSince = now
-            exchangesFrom = hello.knowsExchanges ? now : .never
-            knowsHints = hello.knowsHints
-            knowsAttempts = hello.knowsAttempts
             self.move = move
         }
     }

@@ -2,6 +2,18 @@ import BoardRules
 
 /// How a run ends.
 extension Replay {
+    /// Why no new step may start.
+    enum Ending: Sendable {
+        /// The code doesn't fit the job's record.
+        case hold(String)
+        /// No run of this code could finish the job.
+        case reject(String)
+        /// The worker is stopping.
+        case stop
+        /// An error about the run, which the handler must not take for the outcome of a step.
+        case failure(any Error)
+    }
+
     /// What becomes of a run that has unwound.
     enum Interruption: Sendable {
         case suspend(SuspensionPlan)
@@ -10,21 +22,17 @@ extension Replay {
         case ending(Ending)
     }
 
-    /// Whether other branches may be on their way to a step, so that the run should not unwind at once.
-    var mayHaveBranches: Bool { branches.isConcurrent || claim.steps.hasUnasked(besides: names, reached: branches.reached) }
-
-    var hasSteps: Bool { !claim.steps.isEmpty || progress.hasBegun }
+    /// The first reason stays.
+    mutating func end(with reason: Ending) { if ending == nil { ending = reason } }
 
     /// The handler asks to start again. The request then halts at the gate, and nothing releases it.
-    mutating func requestContinuation(from origin: Origin) throws(Refusal) {
+    func requestContinuation(from origin: Origin) throws(Refusal) {
         guard !origin.isInsideStep else { throw .invalid("continueWith can't be called inside a step") }
-        guard claim.hasRaces else { throw .unsupported(request: "continueWith") }
-        branches.note(origin.branch)
     }
 
     /// Nil unless the run has unwound.
     var interruption: Interruption? {
-        if let ending = strict?.ending { return .ending(ending) }
+        if let ending { return .ending(ending) }
         guard let halts = gate.finalHalts else { return nil }
         for case .continuing(let details) in halts { return .continueWith(details: details, unread: unreadWaits) }
         if let reason = skippedWait { return .ending(.hold(reason)) }
@@ -43,16 +51,5 @@ extension Replay {
         warn(
             .unreadSignal,
             "a signal was not received, since the handler didn't stay for its wait '\(name)'; race waits with first")
-    }
-
-    /// For a run that trashes its job: a failed child that a restore won't call again, since the job has waited or called since.
-    /// The job may only have reported that failure. Nil if the run ends with the error of a step.
-    var childThatStaysFailed: String? {
-        guard claim.hasRaces, !isStrict, !thrown.hasUnhandled else { return nil }
-        guard let last = claim.steps.last(where: { $0.kind != .value }) else { return nil }
-        return claim.steps.first { (step: JobStep) -> Bool in
-            guard step.kind == .child, step.state == .failed, !step.isUnhandled, let end = step.endedOn else { return false }
-            return end < last.startedOn
-        }?.name
     }
 }

@@ -1,15 +1,15 @@
 import BoardRules
 
-/// The ways in which code can differ from a job's record. A strict run holds the job for them.
+/// The ways in which code can differ from a job's record. The job is held for them.
 extension Replay {
     mutating func mismatch(_ reason: String) -> Refusal {
         end(with: .hold(reason))
-        return .changed(reason)
+        return .ended
     }
 
     /// A race or a list has the steps `NAME[0]` and so on, so `take` doesn't notice that it was a single step, or the reverse.
     mutating func checkForm(of name: String, hasMembers: Bool) throws(Refusal) {
-        guard isStrict, !claim.steps.isEmpty else { return }
+        guard !claim.steps.isEmpty else { return }
         let (own, other) = hasMembers ? ("\(name)[0]", name) : (name, "\(name)[0]")
         guard claim[own] == nil, let step = claim[other], !names.contains(Array(other.utf8)) else { return }
         let was: String = hasMembers ? step.kind.name : step.race == 0 ? "list of children" : "race"
@@ -25,7 +25,6 @@ extension Replay {
     }
 
     mutating func checkList(_ name: String, of calls: [NewStep]) throws(Refusal) {
-        guard isStrict else { return }
         // An empty list records nothing, so the steps of its name may be another request's.
         if calls.isEmpty, names.contains(Array("\(name)[0]".utf8)) { return }
         if !calls.isEmpty { try checkForm(of: name, hasMembers: true) }
@@ -36,7 +35,7 @@ extension Replay {
         throw mismatch("step '\(name)' has called \(recorded.count) children, but the code now calls \(calls.count)")
     }
 
-    /// A quota, or the size of a request, may have let an earlier run call only some of the children. A strict Swift run
+    /// A quota, or the size of a request, may have let an earlier run call only some of the children. A Swift run
     /// leaves a mark then, but other libraries and a restore from one of the children don't.
     private func isCalledInParts(_ name: String, _ recorded: [JobStep], of calls: [NewStep]) -> Bool {
         guard recorded.count < calls.count else { return false }
@@ -48,13 +47,10 @@ extension Replay {
 
     /// A race that the job has passed may change, since it keeps its winner. So may a reopened one that has no child to repeat.
     mutating func checkRace(_ name: String, _ recorded: [JobStep], against members: [NewStep]) throws(Refusal) {
-        guard recorded.contains(where: { $0.state != .reopened || isStrict && $0.kind == .child }),
+        guard recorded.contains(where: { $0.state != .reopened || $0.kind == .child }),
             recorded.count != members.count || !zip(members, recorded).allSatisfy({ $0.isLike($1) }),
             recorded.first(where: \.isSettled).map(claim.steps.hasPassed) != true
         else { return }
-        guard isStrict else {
-            return warnings.hint = "a race has changed while a job waits in it, and the job doesn't hear the new waits"
-        }
         let (was, now) = (recorded.map { $0.signal ?? $0.kind.name }, members.map { $0.signal ?? $0.stepKind.name })
         throw mismatch("race '\(name)' was recorded with \(was), but the code now has \(now)")
     }
@@ -63,7 +59,7 @@ extension Replay {
     mutating func position(of winner: JobStep, among members: [NewStep]) throws(Refusal) -> Int {
         if let place = winner.newPlace(among: members) { return place }
         let own = members.firstIndex { $0.name.hasSameBytes(as: winner.name) }
-        guard isStrict, claim[winner.name].map(claim.steps.hasPassed) == true else {
+        guard claim[winner.name].map(claim.steps.hasPassed) == true else {
             if let own { return own }
             throw mismatch("step '\(winner.name)' has won, but first now has only \(members.count) waits")
         }
@@ -80,10 +76,9 @@ extension Replay {
         return "the job waits in step '\(skipped.name)', but the code now waits in '\(first.name)' instead"
     }
 
-    /// In a strict run: a wait for a signal at which the job stands, and that no branch has come to.
+    /// A wait for a signal at which the job stands, and that no branch has come to.
     var unaskedWait: JobStep? {
-        guard isStrict else { return nil }
-        return claim.steps.first { (step: JobStep) -> Bool in
+        claim.steps.first { (step: JobStep) -> Bool in
             step.kind == .signal && !names.contains(Array(step.name.utf8)) && !abandoned.waits.contains(step.name)
                 && claim.steps.mayStand(at: step)
         }

@@ -5,25 +5,24 @@ extension Replay {
     enum StepAnswer: Sendable {
         /// The stored result, as JSON.
         case replay([UInt8])
-        /// The step has a kept error.
+        /// The step has a recorded error.
         case failed(JobStep)
         /// Nothing is stored, so the work must be done.
         case run
     }
 
     /// The handler asks for a step. After `run` comes `beginWork`, or `abandon(step:)` if the outcome could not be stored.
-    mutating func step(_ name: String, in branch: Branches.ID, checkpoint: StepEnvelope) throws(Refusal) -> StepAnswer {
-        let failed = branch == branches.root && !isStrict ? branches.failedStep : nil
-        if let failed, failed != name, thrown.groups[failed] == nil, claim[name] == nil, checkpoint.result(of: name) == nil {
-            warnings.hint = "a step has begun after another step's error was caught, and a later run may take the other path too"
-        }
-        branches.note(branch, running: name, recordedAt: claim.offset(of: name))
+    mutating func step(_ name: String, from origin: Origin) throws(Refusal) -> StepAnswer {
         try checkForm(of: name, hasMembers: false)
-        let earlier = try take(name, for: .value, checkpoint: checkpoint)
-        // The Python worker keeps a result in the checkpoint if an error or a mark has taken the name.
-        if earlier?.state != .done, let stored = checkpoint.result(of: name) { return .replay(stored) }
-        do {
-            return try Self.answer(to: name, recorded: earlier, isMarked: checkpoint.isUnstored(name))
+        let earlier = try take(name, for: .value)
+        unrecorded?.note(step: name, of: claim, in: origin.task)
+        waitCounts.matcher?.note(step: name, in: origin.task)
+        // A result may be in the checkpoint although an error or a mark has taken the name.
+        if earlier?.state != .done, let stored = claim.checkpoint.result(of: name) { return .replay(stored) }
+        do throws(Refusal) {
+            let answer = try Self.answer(to: name, recorded: earlier, isMarked: claim.checkpoint.isUnstored(name))
+            if case .run = answer { try check(stepName: name) }
+            return answer
         } catch {
             abandon(step: name)
             throw error
@@ -44,25 +43,18 @@ extension Replay {
     }
 
     /// The step's function is about to run.
-    mutating func beginWork(in branch: Branches.ID) {
+    mutating func beginWork() {
         warnBeforeNewWork()
-        working.append(branch)
+        gate.working += 1
     }
 
     /// The step's function has ended, and its outcome is stored or given up.
-    mutating func endWork(in branch: Branches.ID) {
-        if let index = working.firstIndex(of: branch) { working.remove(at: index) }
-    }
+    mutating func endWork() { gate.working -= 1 }
 
-    /// The step's function has thrown. Returns whether the error is to be recorded.
-    /// - Parameters:
-    ///   - isAboutRun: the error is about the run, as a cancellation is, and not about the step's work.
-    ///   - hasMark: space for the step is reserved.
-    mutating func raised(in name: String, keepsError: Bool, isAboutRun: Bool, hasMark: Bool) -> Bool {
-        if keepsError, !isAboutRun { return true }
+    /// The step ends without an outcome to record, so it needs neither its name nor its space.
+    mutating func giveUp(step name: String) {
         abandon(step: name)
-        if hasMark { space.add(count: -1, bytes: -StepSpace.bytes(ofMark: name)) }
-        return false
+        space.add(count: -1, bytes: -StepSpace.bytes(ofMark: name))
     }
 
     /// The cluster has accepted the outcome of a step's function.
@@ -70,49 +62,52 @@ extension Replay {
         if !JobStep.isInternal(name: step.name) { progress.hasRecorded = true }
     }
 
-    /// The handler gets the step's result, or this error.
-    mutating func ended(step name: String, in branch: Branches.ID, error: (any Error)?, isKept: Bool) {
-        gate.failures[name] = error
-        if error != nil { branches.note(branch, failing: name) }
-        guard isKept else { return }
+    /// The handler gets the step's recorded error.
+    mutating func failed(step name: String) {
+        gate.hasFailedStep = true
+        unrecorded?.failedStep = name
         thrown.groups[name] = [name]
         raise([name])
     }
 
-    /// The handler posts or signals. That is a repeat if earlier runs have got further.
-    mutating func noteWriteOutsideStep() {
-        guard claim.steps.hasUnasked(besides: names, reached: branches.reached) else { return }
-        warnings.hint = "a handler posts or signals between steps, which it repeats whenever its job resumes"
+    // MARK: Posts and signals
+
+    static let adviceOnWrites = "do that inside context.step, or return the job as a follow-up with .consume(followUps:)"
+
+    /// The handler posts or signals outside a step. Returns why it must not; nil for a plain task, which may.
+    mutating func refusalOfWrite() -> String? {
+        guard claim.hasSteps || progress.hasAsked else {
+            progress.hasWritten = true
+            return nil
+        }
+        let reason = "a handler with steps would post or signal again in each run; \(Self.adviceOnWrites)"
+        // Its code doesn't expect a refusal, and may take it for a failure of the post.
+        if unrecorded != nil { end(with: .hold(reason)) }
+        return reason
     }
 
     // MARK: Versions
 
-    static func step(ofVersion name: String) throws(Refusal) -> String {
-        try check(JobStep.versionPrefix + name, "a version's name, with '\(JobStep.versionPrefix)' before it,")
+    mutating func step(ofVersion name: String) throws(Refusal) -> String {
+        try check(stepName: JobStep.versionPrefix + name, "a version's name, with '\(JobStep.versionPrefix)' before it,")
         return JobStep.versionPrefix + name
     }
 
     /// The handler asks for a version's step. After `run` comes `choosePath`.
-    /// - Parameter mayRecord: false if the board keeps all versions in the checkpoint.
-    mutating func version(_ step: String, in branch: Branches.ID, checkpoint: StepEnvelope, mayRecord: Bool) throws(Refusal)
-        -> StepAnswer
-    {
-        branches.note(branch)
+    mutating func version(_ step: String) throws(Refusal) -> StepAnswer {
         names.insert(Array(step.utf8))
         if let known = versions[Array(step.utf8)], known.isStored { return .replay(Array("\(known.answer)".utf8)) }
-        if let stored = checkpoint.result(of: step) { return .replay(stored) }
-        return try Self.answer(to: step, recorded: claim[step], isMarked: mayRecord && checkpoint.isUnstored(step))
+        if let stored = claim.checkpoint.result(of: step) { return .replay(stored) }
+        return try Self.answer(to: step, recorded: claim[step], isMarked: claim.checkpoint.isUnstored(step))
     }
 
     /// Decides a version that has no stored answer. The job takes the old path if it has steps that this run doesn't ask for.
     /// - Parameter replayed: how many of the claim's steps the run had asked for at the last call; nil at the first.
     /// - Returns: the step to store; nil if other branches may yet ask for the job's steps, and should get time to.
-    mutating func choosePath(_ step: String, in branch: Branches.ID, checkpoint: StepEnvelope, replayed: inout Int?) -> NewStep? {
-        // A strict run doesn't tell branches apart.
-        let own: [Int] = isStrict ? [] : branches.offsets[branch] ?? []
+    mutating func choosePath(_ step: String, replayed: inout Int?) -> NewStep? {
         let hasPassed =
-            claim.steps.hasPassed(besides: names, abandoned: abandoned.steps, own: own, isConcurrent: branches.isConcurrent)
-            || checkpoint.stepNames.contains { !JobStep.isInternal(name: $0) && !names.contains(Array($0.utf8)) }
+            claim.steps.hasPassed(besides: names, abandoned: abandoned.steps, own: [])
+            || claim.checkpoint.handlersSteps.contains { !names.contains(Array($0.utf8)) }
         let count = claim.steps.count { names.contains(Array($0.name.utf8)) }
         if hasPassed, count != replayed {
             replayed = count
@@ -135,4 +130,9 @@ extension Replay {
         guard !claim.trueVersions.allSatisfy(names.contains) else { return }
         if let skipped = claim.steps.skippedVersion(besides: names) { warn(.olderCode, skipped.warningOfOlderCode) }
     }
+}
+
+extension StepEnvelope {
+    /// The names of the steps that are not a library's own.
+    var handlersSteps: [String] { stepNames.filter { !JobStep.isInternal(name: $0) } }
 }

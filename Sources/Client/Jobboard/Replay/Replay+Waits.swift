@@ -5,16 +5,10 @@ import BoardRules
 /// A request first gets its steps' names from `request`, and then takes them with `begin`. Unless the wait `isSettled`, it passes
 /// `admit` and halts at the gate. `outcome` says what the handler gets.
 extension Replay {
-    /// Where in the handler a request comes from.
-    struct Origin: Sendable {
-        let branch: Branches.ID
-        var isInsideStep = false
-    }
-
     struct WaitRequest: Sendable {
         enum Kind: Sendable {
-            /// A sleep, or a wait for a signal. A strict run has no choice.
-            case single(WaitNames.Choice?)
+            /// A sleep, or a wait for a signal.
+            case single
             case calls(list: String?)
             /// The members that the handler now lists, which may differ from the recorded ones.
             case race(members: [NewStep])
@@ -24,7 +18,7 @@ extension Replay {
         let steps: [NewStep]
         /// The board of the children.
         let board: String?
-        let branch: Branches.ID
+        let origin: Origin
         /// The name that the handler has given to a sleep, wait or race.
         var family = ""
 
@@ -40,37 +34,20 @@ extension Replay {
         var failed: JobStep?
     }
 
-    /// Whether the wait would be the first of its name to take a step that has another signal. That is right after a deployment
-    /// has renamed the signal, but not if the step is another branch's, so other branches should get time to ask first.
-    mutating func shouldYield(before wait: NewStep, in branch: Branches.ID) -> Bool {
-        guard !isStrict else { return false }
-        let names = waitNames ?? WaitNames(claim.steps)
-        waitNames = names
-        return branch == branches.root && names.isRenamed(wait.name, marked(wait, in: branch))
-            && !names.renamed.contains(Array(wait.name.utf8))
-    }
-
     /// The handler asks for a sleep, or waits for a signal.
-    mutating func request(_ wait: NewStep, from origin: Origin) throws(Refusal) -> WaitRequest {
-        if isStrict {
-            branches.note(origin.branch)
-            let new = wait.named(try number(wait.name, isRace: false))
-            try checkForm(of: new.name, hasMembers: false)
-            try checkSignal(of: new)
-            return try Self.request(.single(nil), [new], on: nil, from: origin, family: wait.name)
-        }
-        let wait = marked(wait, in: origin.branch)
-        let (choice, digest) = choose(wait.name, for: [wait], isRace: false, in: origin.branch)
-        if choice.ground == .renamed { warn(.renamed, wait.warningOfRenamedSignal) }
-        var new = wait.named(choice.name)
-        new.digest = digest
-        return try Self.request(.single(choice), [new], on: nil, from: origin)
+    /// - Returns: nil if other tasks should first get time to ask for their waits, which is never so if it `hasWaited`.
+    mutating func request(_ wait: NewStep, from origin: Origin, hasWaited: Bool) throws(Refusal) -> WaitRequest? {
+        guard let place = try place(wait.name, [wait], isRace: false, origin, hasWaited: hasWaited) else { return nil }
+        var new = wait.named(place.name)
+        new.digest = place.digest
+        try checkForm(of: new.name, hasMembers: false)
+        try checkSignal(of: new)
+        return try Self.request(.single, [new], on: nil, from: origin, family: wait.name)
     }
 
     /// The handler calls children.
     /// - Parameter list: the name of a `callAll`; nil for a single call, which has its step's name.
     mutating func request(calls: [NewStep], list: String?, on board: String, from origin: Origin) throws(Refusal) -> WaitRequest {
-        branches.note(origin.branch)
         if let list { try checkList(list, of: calls) } else { try checkForm(of: calls[0].name, hasMembers: false) }
         let calls = list.map { claim.steps.placing(calls, under: $0) } ?? calls
         if let mismatch = claim.steps.mismatch(among: calls) { warn(.otherChild, mismatch) }
@@ -78,18 +55,17 @@ extension Replay {
     }
 
     /// The handler races waits. Once a race is recorded, its recorded members count, until a restore reopens them all.
-    mutating func request(race name: String, of waits: [NewStep], on board: String, from origin: Origin) throws(Refusal)
-        -> WaitRequest
-    {
+    /// - Returns: nil as for a single wait.
+    mutating func request(
+        race name: String, of waits: [NewStep], on board: String, from origin: Origin, hasWaited: Bool
+    ) throws(Refusal) -> WaitRequest? {
         guard (1...Self.limits.stepsAtOnce).contains(waits.count) else {
             throw .invalid("first '\(name)' needs 1 to \(Self.limits.stepsAtOnce) waits, not \(waits.count)")
         }
-        guard claim.hasRaces else { throw .unsupported(request: "first '\(name)'") }
-        branches.note(origin.branch)
-        let chosen = isStrict ? nil : choose(name, for: waits, isRace: true, in: origin.branch)
-        let stem: String = if let chosen { chosen.0.name } else { try number(name, isRace: true) }
+        guard let place = try place(name, waits, isRace: true, origin, hasWaited: hasWaited) else { return nil }
+        let stem = place.name
         var members = waits.indices.map { waits[$0].named("\(stem)[\($0)]") }
-        for index in members.indices where members[index].child == nil { members[index].digest = chosen?.digest ?? 0 }
+        for index in members.indices where members[index].child == nil { members[index].digest = place.digest }
         let recorded = claim.steps.members(of: stem)
         if recorded.contains(where: { $0.race == 0 }) {
             throw mismatch("step '\(recorded[0].name)' was not recorded by first; rename it")
@@ -108,58 +84,55 @@ extension Replay {
         if origin.isInsideStep, let first = steps.first {
             throw .invalid("'\(first.name)' can't wait inside another step, whose work would be repeated")
         }
-        return WaitRequest(kind: kind, steps: steps, board: board, branch: origin.branch, family: family)
+        return WaitRequest(kind: kind, steps: steps, board: board, origin: origin, family: family)
     }
 
-    private func marked(_ wait: NewStep, in branch: Branches.ID) -> NewStep {
-        var wait = wait
-        if branch == branches.root, let failed = branches.failedStep { wait.markAsPause(after: failed) }
-        return wait
-    }
-
-    /// Also returns the digest to record with a new step.
-    private mutating func choose(
-        _ name: String, for wanted: [NewStep], isRace: Bool, in branch: Branches.ID
-    ) -> (WaitNames.Choice, digest: UInt64) {
-        let isOfRoot = branch == branches.root && !isRace
-        var digest = branches.takeDigest(of: branch)
-        var names = waitNames.take() ?? WaitNames(claim.steps)
-        let choice = names.take(
-            name, for: wanted, isRace: isRace, branch: digest, isConcurrent: branches.isConcurrent,
-            // Without strict, the recorded race may be another one of this name, in the handling of an error that has passed.
-            mayTakeRenamed: isRace ? strict != nil && !branches.isConcurrent : isOfRoot)
-        waitNames = names
-        if isRace, branch == branches.root, names.renamed.contains(Array(name.utf8)) { digest = WaitNames.digestAfterRenaming }
-        if isOfRoot {
-            let isAfterRenaming = wanted[0].signal != nil && names.renamed.contains(Array(name.utf8))
-            digest = isAfterRenaming ? WaitNames.digestAfterRenaming : wanted[0].digest
-            branches.failedStep = nil
+    /// The name of the wait's step, and the digest to record with it. The Nth sleep, wait or race of a name gets the Nth step,
+    /// which is only certain if they follow each other.
+    private mutating func place(
+        _ name: String, _ wanted: [NewStep], isRace: Bool, _ origin: Origin, hasWaited: Bool
+    ) throws(Refusal) -> (name: String, digest: UInt64)? {
+        unrecorded?.note([], in: origin.task)
+        let request = WaitMatcher.Request(name: name, steps: wanted, isRace: isRace, task: origin.task)
+        switch waitCounts.matcher?.match(request, hasWaited: hasWaited) {
+        case .step(let step, let digest): return (step, digest)
+        case .unsure: return nil
+        case .ambiguous:
+            throw mismatch(
+                "several tasks wait under the name '\(name)', and it is ambiguous which recorded wait is whose; "
+                    + "give each its own name, as the job's steps have them, or cancel the job and restore it with --afresh")
+        case nil: break
         }
-        if branches.isAmbiguous(name, wanted, choice.ground, in: branch) {
-            warn(.ambiguous, "it is ambiguous which task's wait is which step '\(name)'; give each its own name")
+        let key = Array(name.utf8)
+        let count = waitCounts.counts[key, default: 0] + 1
+        let numbered = WaitCounts.numbered(name, count)
+        let recorded: [JobStep] = isRace ? claim.steps.members(of: numbered) : claim[numbered].map { [$0] } ?? []
+        if recorded.isEmpty, waitCounts.waiting.contains(key) {
+            throw .invalid("two tasks wait under the name '\(name)' at once; give each its own name")
         }
-        return (choice, digest)
+        waitCounts.counts[key] = count
+        if !recorded.contains(where: \.isSettled) { waitCounts.waiting.insert(key) }
+        return (numbered, 0)
     }
 
     /// Takes the names of the request's steps, and returns what is left to record and to wait for.
-    mutating func begin(_ request: WaitRequest, checkpoint: StepEnvelope) throws(Refusal) -> SuspensionPlan.Wait {
+    mutating func begin(_ request: WaitRequest) throws(Refusal) -> SuspensionPlan.Wait {
         var wait = SuspensionPlan.Wait(board: request.board, isRace: request.isRace)
         for new in request.steps {
-            let earlier = try take(new.name, for: new.stepKind, checkpoint: checkpoint)
+            let earlier = try take(new.name, for: new.stepKind)
             if earlier?.isSettled != true || request.isRace { wait.names.append(new.name) }
             if earlier == nil || earlier?.state == .reopened { wait.new.append(new) }
         }
-        if let strict, !wait.new.isEmpty {
-            wait.handled = strict.raised
+        if !wait.new.isEmpty {
+            wait.handled = thrown.raised
             if case .calls(let list?) = request.kind, claim[SuspensionPlan.mark(ofParts: list)] == nil {
                 wait.partsMark = NewStep(SuspensionPlan.mark(ofParts: list), .value(Array("\(request.steps.count)".utf8)))
             }
         }
-        let offsets: [Int] = request.steps.compactMap { claim.offset(of: $0.name) }
-        let starts: [JobTimestamp] = offsets.map { claim.steps[$0].startedOn }
-        branches.note(request.branch, waitingAt: offsets)
-        // A wait that is older than a child's failure belongs to another branch.
-        thrown.children.removeAll { child in !wait.new.isEmpty || starts.contains { $0 >= child.endedOn ?? child.startedOn } }
+        if unrecorded != nil {
+            let offsets: [Int] = request.steps.compactMap { claim.offset(of: $0.name) }
+            unrecorded?.note(offsets, in: request.origin.task)
+        }
         return wait
     }
 
@@ -172,8 +145,10 @@ extension Replay {
     /// - Returns: whether to record the wait before it halts, since the cluster may settle it at once.
     mutating func admit(_ wait: SuspensionPlan.Wait) throws(Refusal) -> Bool {
         for step in wait.new {
-            try Self.check(step.name, "a step's name")
-            if let signal = step.signal { try Self.check(signal, "a signal's name") }
+            try check(stepName: step.name)
+            if let signal = step.signal, let problem = Self.problem(withName: signal, "a signal's name") {
+                throw .invalid(problem)
+            }
             if let size = step.child?.details.count, size > Self.limits.jsonBytes {
                 throw .invalid("the details of child '\(step.name)' must be at most \(Self.limits.jsonBytes) bytes, not \(size)")
             }
@@ -192,21 +167,23 @@ extension Replay {
     /// The request's task was cancelled.
     /// - Parameter wait: nil unless the request had halted.
     mutating func cancelled(_ request: WaitRequest, haltedFor wait: SuspensionPlan.Wait?) {
-        strict?.waiting.remove(Array(request.family.utf8))
+        waitCounts.waiting.remove(Array(request.family.utf8))
         abandoned.waits += wait?.names.prefix(1) ?? []
-        guard case .single(let choice) = request.kind, request.steps[0].signal != nil, request.steps[0].deadline == nil else {
+        guard case .single = request.kind, request.steps[0].signal != nil, request.steps[0].deadline == nil else {
             return
         }
         // The step may be recorded, and would then take the signal that the next wait is for.
         abandon(step: request.steps[0].name)
-        if let choice { waitNames?.putBack(choice) } else { putBack(request.family) }
+        waitCounts.counts[Array(request.family.utf8)]? -= 1
+        waitCounts.matcher?.putBack(request.steps[0].name, under: request.family)
     }
 
     /// For a request whose wait is settled.
     mutating func outcome(of request: WaitRequest) throws(Refusal) -> WaitOutcome {
-        strict?.waiting.remove(Array(request.family.utf8))
+        waitCounts.waiting.remove(Array(request.family.utf8))
         for new in request.steps { unread.remove(Array(new.name.utf8)) }
         var outcome = WaitOutcome(steps: request.steps.compactMap { step(named: $0.name) }.filter(\.isSettled))
+        unrecorded?.note(settled: outcome.steps, in: request.origin.task)
         switch request.kind {
         case .single:
             guard let step = outcome.steps.first, step.state == .timedOut else { return outcome }
@@ -224,7 +201,6 @@ extension Replay {
         }
         guard let first = failed.first, first.child != nil else { return outcome }
         thrown.groups[first.name] = failed.map(\.name)
-        thrown.children += failed
         raise(failed.map(\.name))
         outcome.failed = first
         return outcome

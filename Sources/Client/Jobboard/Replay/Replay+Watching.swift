@@ -5,8 +5,8 @@ import BoardRules
 extension Replay {
     /// The waits to record and to poll now.
     var watchedWaits: [SuspensionPlan.Wait] {
-        if case .hold = strict?.ending { return gate.waits.filter { !working.isEmpty && $0.new.isEmpty } }
-        guard !working.isEmpty else { return [] }
+        guard gate.working > 0 else { return [] }
+        if case .hold = ending { return gate.waits.filter(\.new.isEmpty) }
         // A new wait may have replaced one that the job is in, and would then take its signal.
         guard unaskedWait != nil else { return gate.waits }
         return gate.waits.filter { wait in !wait.new.contains { wait.isRace || $0.signal != nil } }
@@ -32,24 +32,20 @@ extension Replay {
         steps.contains { $0.kind == .child && $0.state == .failed && step(named: $0.name)?.state != .failed }
     }
 
-    /// The run has read a page of the job's steps.
-    /// - Parameter start: the offset of the first; nil if they are in the order in which they were settled.
-    mutating func learn(_ steps: [JobStep], from start: Int?) {
-        for (index, step) in steps.enumerated() {
-            guard let taken = news.learn(step, at: start.map { $0 + index }) else { continue }
+    /// The run has read a page of the job's steps, in the order in which they were settled.
+    mutating func learn(_ steps: [JobStep]) {
+        for step in steps {
+            guard let taken = news.learn(step) else { continue }
             space.add(count: -1, bytes: taken.value.count - taken.byteCount)
         }
-        if start == nil, let last = steps.last { news.lastOrder = max(news.lastOrder, last.order) }
+        if let last = steps.last { news.lastOrder = max(news.lastOrder, last.order) }
     }
 
     /// Lets the halted waits that are settled go on, and returns their tickets.
     /// - Parameter time: how long the run has lasted, and may last; nil if it has no limit.
     mutating func releaseSettledWaits(time: (elapsed: Duration, limit: Duration)?) -> [Int] {
         var settled = gate.halts.filter { $0.value.wait.map(isSettled) ?? false }.keys.sorted()
-        // Holding waits ends the run sooner only if every working branch has woken from a wait in this run.
-        if let time, working.allSatisfy(branches.woken.contains) {
-            settled.removeAll { gate.holds($0, after: time.elapsed, of: time.limit) }
-        }
+        if let time { settled.removeAll { gate.holds($0, after: time.elapsed, of: time.limit) } }
         return settled.filter { gate.release($0) }
     }
 }

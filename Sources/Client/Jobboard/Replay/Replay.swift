@@ -10,17 +10,22 @@ struct Replay: Sendable {
     /// What the claim has shown.
     struct Claim: Sendable {
         let steps: StepList
-        /// Whether the cluster and the worker's board have the races and `continueWith` of format 5.
-        let hasRaces: Bool
+        /// Without the steps that are recorded as done, which a claim may show there too.
+        let checkpoint: StepEnvelope
         /// The names of the versions whose new path the job has taken.
         let trueVersions: [[UInt8]]
-        private var offsets: [[UInt8]: Int] = [:]
+        /// Whether the handler has come to a step in an earlier run.
+        let hasSteps: Bool
+        private let offsets: [[UInt8]: Int]
 
-        init(_ values: JobWorkflow.Values, hasRaces: Bool) {
-            steps = values.steps
-            self.hasRaces = hasRaces
-            trueVersions = steps.filter(\.isTrueVersion).map { Array($0.name.utf8) }
+        init(_ steps: StepList, checkpoint stored: StepEnvelope) {
+            var offsets: [[UInt8]: Int] = [:]
             for (offset, step) in steps.enumerated() { offsets[Array(step.name.utf8)] = offset }
+            var checkpoint = stored
+            checkpoint.removeSteps { (name: String) -> Bool in offsets[Array(name.utf8)].map { steps[$0].state } == .done }
+            (self.steps, self.checkpoint, self.offsets) = (steps, checkpoint, offsets)
+            trueVersions = steps.filter(\.isTrueVersion).map { Array($0.name.utf8) }
+            hasSteps = steps.contains(where: \.showsProgress) || !checkpoint.handlersSteps.isEmpty
         }
 
         func offset(of name: String) -> Int? { offsets[Array(name.utf8)] }
@@ -28,23 +33,29 @@ struct Replay: Sendable {
         subscript(name: String) -> JobStep? { offset(of: name).map { steps[$0] } }
     }
 
+    /// Where in the handler a request comes from.
+    struct Origin: Sendable {
+        /// Only equality matters, and only to `UnrecordedErrors` and `WaitMatcher`.
+        let task: Int
+        var isInsideStep = false
+    }
+
     /// Why a request is a mistake.
     enum Refusal: Error, Sendable {
         case usedTwice(step: String)
-        /// The request doesn't fit what an earlier run has recorded.
-        case changed(String)
+        /// The request ends the run, for the reason in `ending`.
+        case ended
+        case invalidName(String)
         /// No job could make the request.
         case invalid(String)
         /// An earlier run has done the step's work, but could not store the result.
         case unstored(step: String)
         /// The job has no space for the step.
         case full(step: String)
-        /// The request needs format 5.
-        case unsupported(request: String)
     }
 
     struct Warning: Sendable {
-        enum Subject: Sendable { case renamed, ambiguous, otherChild, olderCode, cancelledWait, unreadSignal }
+        enum Subject: Sendable { case otherChild, olderCode, cancelledWait, unreadSignal }
 
         let subject: Subject
         let text: String
@@ -54,47 +65,62 @@ struct Replay: Sendable {
     struct ThrownErrors: Sendable {
         /// For each step whose error was thrown, the steps that have failed with it.
         var groups: [String: [String]] = [:]
-        /// The failed children since which the handler has neither waited nor called.
-        var children: [JobStep] = []
-        /// Whether the run has told the cluster of errors that it has not handled.
-        var hasUnhandled = false
+        /// The steps whose errors the handler has got, and that the cluster doesn't know to be handled.
+        var raised: [String] = []
 
         /// The steps that have failed with the errors that the handler got from these steps.
         func failures(behind steps: [String]) -> [String] { Set(steps.flatMap { groups[$0] ?? [] }).sorted() }
+    }
+
+    /// What this run has done so far.
+    struct Progress: Sendable {
+        /// It has asked for a step or a wait.
+        var hasAsked = false
+        /// It has recorded a step that is not a library's own.
+        var hasRecorded = false
+        var hasFailedAttempt = false
+        var hasBegunNewStep = false
+        /// It has posted or signalled outside a step.
+        var hasWritten = false
+        /// The handler has got a cancellation in place of an outcome.
+        var hasCancelledRequest = false
     }
 
     static let limits = BoardLimits()
 
     let claim: Claim
     var gate = SuspensionGate()
-    var branches = Branches()
     var news: StepNews
     var space: StepSpace
     /// The steps that this run has begun, except for those that threw. Names compare by bytes.
     var names: Set<[UInt8]> = []
-    /// Whether this run has begun any step, and whether it has recorded one that is not a library's own.
-    var progress = (hasBegun: false, hasRecorded: false)
-    /// Nil until the first wait.
-    var waitNames: WaitNames?
-    /// The branch of each step whose function is running, or whose outcome is being stored.
-    var working: [Branches.ID] = []
+    var progress = Progress()
+    var attempts: Attempts
+    var waitCounts = WaitCounts()
     /// The waits for signals that this run has asked for, and whose values it has not got.
     var unread: Set<[UInt8]> = []
     /// What this run has come to, and left without an outcome.
     var abandoned: (waits: [String], steps: Set<[UInt8]>) = ([], [])
     var thrown = ThrownErrors()
     var versions: [[UInt8]: (answer: Bool, isStored: Bool)] = [:]
-    /// Nil unless the run follows the rules of strict apps.
-    var strict: Strict?
-    /// `hint`: a fault of this run that strict would have prevented, until it is logged.
-    var warnings: (untaken: [Warning], texts: Set<String>, hint: String?) = ([], [], nil)
+    var ending: Ending?
+    /// Nil if the job's earlier runs have recorded their errors.
+    var unrecorded: UnrecordedErrors?
+    var warnings: (untaken: [Warning], texts: Set<String>) = ([], [])
 
-    init(_ values: JobWorkflow.Values, hasRaces: Bool, isStrict: Bool = false) {
-        claim = Claim(values, hasRaces: hasRaces)
-        strict = isStrict ? Strict(values.steps) : nil
+    init(_ values: JobWorkflow.Values, checkpoint: StepEnvelope) {
+        claim = Claim(values.steps, checkpoint: checkpoint)
+        attempts = Attempts(values.steps)
         news = StepNews(values)
         space = StepSpace(count: values.entryCount, bytes: values.entryBytes)
+        let lacksMark = values.lacksUnrecordedErrorsMark(checkpoint: checkpoint)
+        if lacksMark { space.add(count: 1, bytes: StepSpace.bytes(ofMark: JobStep.unrecordedErrorsMark) + 4) }
+        if lacksMark || claim[JobStep.unrecordedErrorsMark] != nil { unrecorded = UnrecordedErrors(claim) }
+        waitCounts.matcher = unrecorded == nil ? WaitMatcher(concurrentIn: values.steps) : WaitMatcher(values.steps)
     }
+
+    /// Whether the job has a step of the handler, from this run or an earlier one.
+    var hasSteps: Bool { claim.hasSteps || progress.hasRecorded || progress.hasFailedAttempt }
 
     /// The step as this run last saw it, except for results that the run has recorded itself.
     func step(named name: String) -> JobStep? { news.steps[Array(name.utf8)] ?? claim[name] }
@@ -110,12 +136,16 @@ struct Replay: Sendable {
     }
 
     /// Takes the name for this run, and returns the step that an earlier run has recorded under it.
-    mutating func take(_ name: String, for kind: JobStep.Kind, checkpoint: StepEnvelope) throws(Refusal) -> JobStep? {
-        progress.hasBegun = true
+    mutating func take(_ name: String, for kind: JobStep.Kind) throws(Refusal) -> JobStep? {
+        guard !progress.hasWritten else {
+            end(with: .reject("the handler has posted or signalled before its step '\(name)'; \(Self.adviceOnWrites)"))
+            throw .ended
+        }
+        progress.hasAsked = true
         guard names.insert(Array(name.utf8)).inserted else { throw .usedTwice(step: name) }
         if kind == .signal { unread.insert(Array(name.utf8)) }
         let step: JobStep? = step(named: name)
-        let found: JobStep.Kind = step?.kind ?? (checkpoint.result(of: name) == nil ? kind : .value)
+        let found: JobStep.Kind = step?.kind ?? (claim.checkpoint.result(of: name) == nil ? kind : .value)
         guard found == kind else {
             throw mismatch(
                 "step '\(name)' was recorded as a \(found.name), but the handler now asks for a \(kind.name); rename it")
@@ -127,9 +157,14 @@ struct Replay: Sendable {
         (1...limits.nameBytes).contains(name.utf8.count) && !name.hasControlCharacter
     }
 
-    static func check(_ name: String, _ what: String) throws(Refusal) {
-        guard !isRecordable(name) else { return }
-        throw .invalid(
-            "\(what) must be 1 to \(limits.nameBytes) bytes without control characters, not \(String(reflecting: name))")
+    static func problem(withName name: String, _ what: String) -> String? {
+        guard !isRecordable(name) else { return nil }
+        return "\(what) must be 1 to \(limits.nameBytes) bytes without control characters, not \(String(reflecting: name))"
+    }
+
+    mutating func check(stepName name: String, _ what: String = "a step's name") throws(Refusal) {
+        guard let problem = Self.problem(withName: name, what) else { return }
+        guard unrecorded == nil else { throw mismatch(problem) }
+        throw .invalidName(problem)
     }
 }

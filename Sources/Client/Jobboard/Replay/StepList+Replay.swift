@@ -42,34 +42,25 @@ extension StepList {
         return stranger.map { "a child matches no recorded child, and takes the outcome of step '\($0.name)'" }
     }
 
-    /// Whether earlier runs got further than this one.
-    /// - Parameter reached: the offset of a result that the asking branch has passed. Results before it may be those of steps
-    ///   inside it, which no later run asks for.
-    func hasUnasked(besides asked: Set<[UInt8]>, reached: Int) -> Bool {
-        indices.reversed().contains { offset in
-            let step = self[offset]
-            return !step.isInternal && (offset > reached || step.kind != .value) && !asked.contains(Array(step.name.utf8))
-        }
-    }
-
     /// For a version: whether there is a step that the code after this point may have recorded. In doubt there is, since a job
     /// must not take both paths.
     /// - Parameter abandoned: the steps that this run has come to, and left without a result.
     /// - Parameter own: the offsets of the steps of earlier runs that the asking branch has got.
-    package func hasPassed(besides asked: Set<[UInt8]>, abandoned: Set<[UInt8]> = [], own: [Int], isConcurrent: Bool) -> Bool {
+    package func hasPassed(besides asked: Set<[UInt8]>, abandoned: Set<[UInt8]> = [], own: [Int]) -> Bool {
         let tried: [[UInt8]] = compactMap { $0.state == .withdrawn ? nil : $0.attemptOf.map { Array($0.utf8) } }
         if tried.contains(where: { !asked.contains($0) && !abandoned.contains($0) }) { return true }
         // A wait that a deployment has put before this point is recorded after the old path's steps, so its offset says nothing.
         let reached: Int = own.filter { self[$0].kind == .value }.max() ?? -1
         let waits: [Int] = own.filter { self[$0].kind != .value }
         // The digests of the results that this run has asked for, and that are recorded after the step at hand.
-        var later = Set(asked.map { String(decoding: $0, as: UTF8.self) }.filter { offset(of: $0) == nil }.map(Branches.digest))
+        let unrecorded: [String] = asked.map { String(decoding: $0, as: UTF8.self) }.filter { offset(of: $0) == nil }
+        var later = Set(unrecorded.map(JobStep.digest(ofName:)))
         var mayBeInside = false
         for (index, step) in enumerated().reversed() where !step.isInternal {
             if asked.contains(Array(step.name.utf8)) {
-                // A step has no waits inside it, but other branches may wait meanwhile.
-                mayBeInside = step.kind == .value || (isConcurrent && mayBeInside)
-                if step.kind == .value { later.insert(Branches.digest(after: step.name)) }
+                // A step has no waits inside it.
+                mayBeInside = step.kind == .value
+                if step.kind == .value { later.insert(JobStep.digest(ofName: step.name)) }
             } else if step.kind == .value {
                 // No run asks again for a step inside one that has its result.
                 let isBehind = index < reached || waits.contains { $0 < index && self[$0].outlasts(step) }
@@ -80,19 +71,6 @@ extension StepList {
             }
         }
         return false
-    }
-
-    /// The names of the settled waits for signals after whose end another step has begun.
-    var passedWaits: Set<[UInt8]> {
-        var names: Set<[UInt8]> = []
-        var lastStart: JobTimestamp?
-        for step in reversed() {
-            if step.kind == .signal, step.isSettled, let end = step.endedOn, let lastStart, lastStart >= end {
-                names.insert(Array(step.name.utf8))
-            }
-            lastStart = Swift.max(lastStart ?? step.startedOn, step.startedOn)
-        }
-        return names
     }
 
     /// A step that says that the job has taken a new path, if the run has got past it without asking.
@@ -109,6 +87,13 @@ extension JobStep {
     /// `isInternal`, for a step of which only the name is at hand.
     package static func isInternal(name: String) -> Bool {
         JobStep(name, .value, startedOn: JobTimestamp(milliseconds: 0)).isInternal
+    }
+
+    /// Stands for a step in the `digest` of a wait that has followed it.
+    package static func digest(ofName name: String) -> UInt64 {
+        var mixer = Mixer()
+        mixer.combine(name)
+        return mixer.value
     }
 
     /// Whether this wait was still pending when that result was recorded.
@@ -133,8 +118,14 @@ extension JobStep {
 }
 
 extension NewStep {
-    /// For a sleep or wait that follows a failed try of that step. A run in which the step succeeds skips it.
-    package mutating func markAsPause(after step: String) { digest = Branches.digest(after: step) }
+    package var stepKind: JobStep.Kind {
+        switch action {
+        case .value, .error, .unstored: .value
+        case .sleep, .attempt: .sleep
+        case .signal: .signal
+        case .child: .child
+        }
+    }
 
     package func named(_ name: String) -> NewStep {
         var step = self

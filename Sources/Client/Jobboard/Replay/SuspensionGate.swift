@@ -26,8 +26,10 @@ struct SuspensionGate: Sendable {
     /// The tickets of waits that are settled, and have not noticed yet.
     private(set) var released: Set<Int> = []
     private(set) var isUnwinding = false
-    /// The errors of the steps whose last try has thrown, by name.
-    var failures: [String: any Error] = [:]
+    /// The steps whose function is running, or whose outcome is being stored.
+    var working = 0
+    /// Whether the handler has got the error of a step.
+    var hasFailedStep = false
     private var lastTicket = 0
     private var hasDroppedHalts = false
     private var hasReleased = false
@@ -103,9 +105,9 @@ struct SuspensionGate: Sendable {
         return lastTicket
     }
 
-    /// For a handler that has ended with an error of its own. Returns whether that error counts instead of the halts.
+    /// For a handler that has ended with a recorded error. Returns whether that error counts instead of the halts.
     mutating func dropHaltsIfStepFailed() -> Bool {
-        hasDroppedHalts = !failures.isEmpty
+        hasDroppedHalts = hasFailedStep
         return hasDroppedHalts
     }
 }

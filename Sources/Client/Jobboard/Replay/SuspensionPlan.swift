@@ -11,9 +11,9 @@ struct SuspensionPlan: Sendable {
         /// The board of the children.
         var board: String?
         var isRace = false
-        /// In a strict run, the errors that the handler had got before it asked for the new steps.
+        /// The errors that the handler had got before it asked for the new steps.
         var handled: [String] = []
-        /// In a strict run, the step that says how many children a `callAll` has. It is recorded if they are called in parts.
+        /// The step that says how many children a `callAll` has. It is recorded if they are called in parts.
         var partsMark: NewStep?
     }
 
@@ -57,7 +57,7 @@ struct SuspensionPlan: Sendable {
     }
 
     /// The name of a list's `partsMark`. Every release takes it for an internal step.
-    static func mark(ofParts list: String) -> String { "$retry#parts:\(Branches.digest(after: list))" }
+    static func mark(ofParts list: String) -> String { "$retry#parts:\(JobStep.digest(ofName: list))" }
 
     var children: [NewJob] { requests.flatMap { $0.steps.compactMap(\.child) } }
 

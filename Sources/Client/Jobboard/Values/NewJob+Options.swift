@@ -2,7 +2,7 @@ public import BoardRules
 
 extension NewJob {
     /// A job whose details are given as JSON text.
-    /// - Parameter detailsJSON: at most 1 MiB, or 256 KiB before format 4; empty for no details.
+    /// - Parameter detailsJSON: at most 1 MiB; empty for no details.
     public init(_ name: String, detailsJSON: [UInt8] = []) {
         self.init(name: name, details: detailsJSON)
     }
@@ -10,7 +10,7 @@ extension NewJob {
     /// A job with the common options; see the properties of the same names. Set the others, such as `keyUntil`, afterwards.
     /// - Parameters:
     ///   - name: the kind of work, 1 to 255 bytes; workers can claim jobs by name.
-    ///   - details: the input of the job; stored as JSON of at most 1 MiB, or 256 KiB before format 4.
+    ///   - details: the input of the job; stored as JSON of at most 1 MiB.
     ///   - id: the job's identity; nil for a random one. Give your own to make the post safe to repeat: a second post with the
     ///     same id and content has no effect.
     ///   - priority: jobs of higher priority are claimed first.

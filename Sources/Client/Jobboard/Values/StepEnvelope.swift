@@ -74,19 +74,11 @@ struct StepEnvelope: Sendable {
         steps.last(where: { $0.name.utf8.elementsEqual(step.utf8) })?.json
     }
 
-    mutating func add(_ result: [UInt8], of step: String) {
-        steps.append(Member(name: step, json: result))
-    }
-
     mutating func removeSteps(where isRemoved: (String) -> Bool) {
         steps.removeAll { isRemoved($0.name) }
     }
 
     func isUnstored(_ step: String) -> Bool { unstored.contains { $0.name.utf8.elementsEqual(step.utf8) } }
-
-    mutating func markUnstored(_ step: String) {
-        unstored.append(Member(name: step, json: [UInt8(ascii: "1")]))
-    }
 
     private static func members(of object: JSONValue, in json: [UInt8]) -> [Member] {
         let members: [JSONValue.Member] = object.members ?? []

@@ -1,14 +1,10 @@
 import BoardRules
 
 extension JobLoop {
-    /// Replays a job without claiming it. Returns why a strict run would hold or break it; nil if it wouldn't.
+    /// Replays a job without claiming it. Returns why a run would hold or break it; nil if it wouldn't.
     func check(_ job: Job) async throws -> String? {
-        var job = job
-        job.ownerSeesRaces = true
         let context = JobboardWorker.Context(job, loop: self)
-        guard isStrict(job), context.steps.hasRecord, context.checkpoints.outcome ?? context.steps.refusedOutcome == nil else {
-            return nil
-        }
+        guard context.steps.hasRecord, context.checkpoints.outcome ?? context.steps.refusedOutcome == nil else { return nil }
         var thrown: (any Error)?
         do { _ = try await context.run(handler) } catch { thrown = error }
         try Task.checkCancellation()

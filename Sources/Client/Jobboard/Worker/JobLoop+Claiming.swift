@@ -98,12 +98,8 @@ extension JobLoop {
         configuration.isBusy(true)
         group.addTask {
             defer { configuration.isBusy(false) }
-            let lacksFormat = isStrict(job) && !job.ownerKnowsAttempts
-            guard isAbandoning || lacksFormat else { return await handle(job, session) }
-            if lacksFormat, isFirstWarning(JobboardError.attemptsNeedFormatSix.message) {
-                logger.error("\(JobboardError.attemptsNeedFormatSix.message)")
-            }
-            await abandon(unstarted: job, delay: lacksFormat ? .seconds(5) : nil)
+            guard isAbandoning else { return await handle(job, session) }
+            await abandon(unstarted: job)
             return .abandoned
         }
     }
@@ -153,7 +149,9 @@ extension JobLoop {
             do throws(JobboardError) {
                 let jobs = try await claimNext(count, session.session)
                 // A claim whose answer was lost may be answered again when its job is gone already.
-                return .claimed(jobs.filter { !$0.isGone && !session.hasDisowned($0.fence ?? 0) }, session)
+                let owned = jobs.filter { !$0.isGone && !session.hasDisowned($0.fence ?? 0) }
+                if await giveBack(owned.filter { !$0.ownerKnowsAttempts }) { throw JobboardError.olderCluster }
+                return .claimed(owned.filter(\.ownerKnowsAttempts), session)
             } catch {
                 if error.code == .cancelled { return .retryClaim }
                 guard error.isRetriable else { throw error }
@@ -162,5 +160,21 @@ extension JobLoop {
                 return .retryClaim
             }
         }
+    }
+
+    /// For claims that don't allow attempts. Returns whether the cluster is too old for them. Otherwise the answer was a repeated
+    /// one, and the claims have ended since.
+    private func giveBack(_ jobs: [Job]) async -> Bool {
+        var isOlder = false
+        for job in jobs {
+            do throws(JobboardError) {
+                try await board.abandonUnstarted(
+                    job.id, worker: worker, fence: job.fence, delay: nil, board: job.board, timeout: nil)
+                isOlder = true
+            } catch {
+                if error.code == .unsupported { isOlder = true }
+            }
+        }
+        return isOlder
     }
 }

@@ -36,11 +36,9 @@ extension JobLoop {
             if let timeout = options.timeout {
                 group.addTask { await awaitGrace(after: timeout, claim) }
             }
-            if let overdue = claim.steps.overdue?.stream {
-                group.addTask {
-                    for await reason in overdue { return .suspended(.held(reason)) }
-                    return .released
-                }
+            group.addTask {
+                for await reason in claim.steps.overdue.stream { return .suspended(.held(reason)) }
+                return .released
             }
             var trouble: JobboardWorker.CannotRun?
             var lost: (end: HeldSession.End, job: Job?)?
@@ -111,19 +109,19 @@ extension JobLoop {
             for await isOver in group where isOver { group.cancelAll() }
         }
         // It is refused unless the job was trashed meanwhile. Such a run is rare, and may have had steps.
-        if job.ownerSeesRaces { _ = await windUp(job, with: [], hasEnded: true) }
+        _ = await windUp(job, with: [], hasEnded: true)
     }
 
     /// A heartbeat tells only that a claim has ended, so the job is read to find out why.
     private func awaitEnd(ofClaimOn job: Job, _ session: HeldSession) async -> Part {
         guard let end = await session.end(of: job.fence ?? 0) else { return .released }
-        guard end.isUnexplained, let now = await (board as? any ReadableJobBoard)?.current(job) else { return .lost(end, nil) }
+        guard end.isUnexplained, let now = await board.current(job) else { return .lost(end, nil) }
         return now.state == .complete && now.fence == job.fence ? .consumed(now) : .lost(end, now)
     }
 
     private func awaitGrace(after timeout: Duration, _ claim: JobboardWorker.Context) async -> Part {
-        if claim.isStrict, await !claim.steps.outlast(timeout) { return .released }
-        let part = await wait(claim.isStrict ? Self.grace : timeout + Self.grace, then: .overdue(timeout))
+        guard await claim.steps.outlast(timeout) else { return .released }
+        let part = await wait(Self.grace, then: .overdue(timeout))
         guard case .overdue = part else { return part }
         // Reading the callers may be slow, and must not extend the wait.
         return await withTaskGroup(of: Part?.self, returning: Part.self) { group in
@@ -138,7 +136,7 @@ extension JobLoop {
     /// Whether a failure could now start an `onTrash` job beside the work that it undoes, also through a retry or a cancel.
     private func holdsUpHook(_ claim: JobboardWorker.Context) async -> Bool {
         let job = claim.steps.jobWithProgress
-        if job.onTrash != nil, job.isInLastAttempt || claim.steps.withReplay({ !$0.working.isEmpty }) { return true }
+        if job.onTrash != nil, job.isInLastAttempt || claim.steps.withReplay({ $0.gate.working > 0 }) { return true }
         // A child is a step of its callers.
         var next = job.calledBy
         // The links can form a cycle if the id of a purged job is reused.
@@ -146,7 +144,7 @@ extension JobLoop {
         while let link = next, !seen.contains(link) {
             seen.append(link)
             // One that can't be read may have such a job.
-            let caller: Job? = try? await (board as? any ReadableJobBoard)?.job(link.id, board: link.board)
+            let caller: Job? = try? await board.job(link.id, board: link.board)
             guard let caller, caller.onTrash == nil else { return true }
             next = caller.calledBy
         }
@@ -159,11 +157,7 @@ extension JobLoop {
         guard let timeout = options.timeout else { return await callHandler(claim) }
         return await withTaskGroup(of: Part.self, returning: Part.self) { group in
             group.addTask { await callHandler(claim) }
-            group.addTask {
-                let late = Part.answered(Self.verdict(exceeding: timeout))
-                guard claim.isStrict else { return await wait(timeout, then: late) }
-                return await claim.steps.outlast(timeout) ? late : .released
-            }
+            group.addTask { await claim.steps.outlast(timeout) ? .answered(Self.verdict(exceeding: timeout)) : .released }
             while let part = await group.next() {
                 if case .released = part { continue }
                 group.cancelAll()
@@ -193,18 +187,10 @@ extension JobLoop {
         do { part = .answered(try await handler(claim)) } catch { part = .threw(error) }
         await claim.steps.stopWatching()
         // Whatever middleware has made of the error.
-        if case .failure(let error) = claim.steps.withReplay({ $0.strict?.ending }) { return .threw(error) }
-        if let report = claim.steps.interruption {
-            // A kept error is not lost.
-            for (step, error) in claim.steps.withReplay({ $0.gate.failures }) where !(error is JobboardWorker.StepFailed) {
-                let details: Logger.Metadata = ["jobboard.step": "\(step)", "jobboard.error": "\(error)"]
-                claim.logger.warning("a step threw, but the job is suspended without a failure", metadata: details)
-            }
-            return .suspended(report)
-        }
+        if case .failure(let error) = claim.steps.withReplay({ $0.ending }) { return .threw(error) }
+        if let report = claim.steps.interruption { return .suspended(report) }
         if claim.steps.isCutShort { return .answered(.abandon()) }
         if case .answered(.consume) = part, !Task.isCancelled { await claim.steps.warnOfLostSignals() }
-        if case .answered(.abandon(_, _?)) = part { await claim.steps.fail(with: nil) }
         guard case .threw(let error) = part else { return part }
         if let report = (error as? JobboardWorker.Suspend)?.report { return .suspended(report) }
         await claim.steps.fail(with: error)
@@ -222,7 +208,7 @@ extension JobLoop {
 
     static func report(of error: any Error) -> Report {
         if let retry = error as? JobboardWorker.Retry { return .verdict(.abandon(delay: retry.after)) }
-        if let error = error as? JobboardError, let fault = error.underlying as? StrictFault {
+        if let error = error as? JobboardError, let fault = error.underlying as? HandlerFault {
             return fault == .misfit ? .held(error.message) : .trash(error.message)
         }
         if let reject = error as? JobboardWorker.Reject { return .trash(reject.reason) }

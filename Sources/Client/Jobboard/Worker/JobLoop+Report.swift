@@ -10,7 +10,7 @@ extension JobLoop {
         case suspend(SuspensionPlan)
         /// `unread`: the waits whose signals go back to the inbox.
         case continueWith(details: [UInt8], unread: [String])
-        /// A strict run can't go on, for this reason. The job is offered again, without a failure.
+        /// The run can't go on, for this reason. The job is offered again, without a failure.
         case held(String)
         /// The job must not run again, for this reason.
         case trash(String)
@@ -31,8 +31,8 @@ extension JobLoop {
     private static let quotaWait = Duration.seconds(300)
 
     /// Abandons a job without running its handler.
-    func abandon(unstarted job: Job, delay: Duration? = nil) async {
-        if case .failed = await carryOut(.unstarted(delay: delay), job) { await StepStore(job, loop: self).reportEnd() }
+    func abandon(unstarted job: Job) async {
+        if case .failed = await carryOut(.unstarted(delay: nil), job) { await StepStore(job, loop: self).reportEnd() }
     }
 
     /// Sends the report until the cluster answers or the task is cancelled, because the claim is lost or the worker is shut down.
@@ -104,7 +104,7 @@ extension JobLoop {
     /// one is claimed.
     private func blocksOwnGroup(_ job: Job, _ outcome: SavedOutcome) async -> Bool {
         guard job.group != nil, outcome.followUps.contains(where: { $0.group == job.group }),
-            let group = await (board as? any ReadableJobBoard)?.group(of: job)
+            let group = await board.group(of: job)
         else { return false }
         return group.rule?.policy.running == 1
     }
@@ -138,12 +138,7 @@ extension JobLoop {
         case .hold: return Report.verdict(.abandon(failure: "\(error)"))
         case .postpone(_, _, let refusal):
             return Report.verdict(.abandon(failure: "\(refusal)"))
-        case .trash(let reason):
-            guard error.code == .unsupported else { return nil }
-            return Report.verdict(.abandon(failure: reason))
-        // Before format 4, every claim counts.
-        case .unstarted(let delay): return error.code == .unsupported ? Report.verdict(.abandon(delay: delay)) : nil
-        case .verdict(.abandon), .held: return nil
+        case .verdict(.abandon), .held, .trash, .unstarted: return nil
         }
     }
 
@@ -204,8 +199,7 @@ extension JobLoop {
         case .verdict(.consume(let result, let followUps)):
             let complete = try await board.consume(
                 job.id, worker: worker, fence: fence, resultJSON: result, followUps: followUps, board: job.board, timeout: nil)
-            // Otherwise the run has counted them itself.
-            if job.ownerSeesRaces || job.signals.isEmpty { warn(ofLostSignals: complete.lostSignals, job) }
+            warn(ofLostSignals: complete.lostSignals, job)
         case .verdict(.abandon(let given, let failure)):
             var delay: Duration? = given
             if delay == nil, failure != nil {
@@ -215,9 +209,6 @@ extension JobLoop {
             _ = try await board.abandon(
                 job.id, worker: worker, fence: fence, delay: delay, failure: text, board: job.board, timeout: nil)
         case .unstarted(let delay):
-            guard let board = board as? any UnstartedJobBoard else {
-                return try await perform(.verdict(.abandon(delay: delay)), job)
-            }
             try await board.abandonUnstarted(job.id, worker: worker, fence: fence, delay: delay, board: job.board, timeout: nil)
         case .suspend(let plan):
             for (number, request) in plan.requests.enumerated() {
@@ -226,22 +217,19 @@ extension JobLoop {
         case .continueWith(let details, let unread):
             let names = Array(unread.prefix(BoardLimits().stepsAtOnce))
             let command = WorkflowCommand.continueWith(
-                credential(of: job), details: details, unread: names, recordsErrors: isStrict(job))
+                credential(of: job), details: details, unread: names, recordsErrors: true)
             if let refusal = await attempt(command) { throw refusal }
         case .held(let reason):
             var request = request([], of: job)
             request.hold = Self.shortened(reason)
-            if let refusal = await attempt(.record(request)) { throw refusal }
+            if let refusal = await record(request, of: job) { throw refusal }
         case .postpone(let outcome, let checkpoints, let refusal):
             try await save(outcome.json, of: job, in: checkpoints)
             try await perform(.verdict(.abandon(failure: "\(refusal); the outcome is saved for the next attempt")), job)
         case .hold(let outcome):
             try await perform(.verdict(.consume(resultJSON: outcome.result, followUps: outcome.followUps)), job)
         case .trash(let reason):
-            guard let trashing = board as? any TrashingJobBoard else {
-                throw JobboardError(.unsupported, "this board does not trash jobs")
-            }
-            _ = try await trashing.trash(
+            _ = try await board.trash(
                 job.id, worker: worker, fence: fence, reason: Self.shortened(reason), board: job.board, timeout: nil)
             logger.warning("job trashed", metadata: ["jobboard.job": "\(job.id)", "jobboard.reason": "\(reason)"])
         }

@@ -27,12 +27,8 @@ extension JobLoop {
             // The claim may have been lost while the answer was on its way.
             return try Task.checkCancellation()
         }
-        if refusal.code == .unsupported, isFirstWarning(JobboardError.atMostOnceNeedsFormatSix.message) {
-            logger.error("\(JobboardError.atMostOnceNeedsFormatSix.message)", metadata: ["jobboard.error": "\(refusal)"])
-        } else if refusal.code != .unsupported {
-            let details: Logger.Metadata = ["jobboard.job": "\(job.id)", "jobboard.error": "\(refusal)"]
-            logger.warning("the job was not started, since its claim can't be made its last", metadata: details)
-        }
+        let details: Logger.Metadata = ["jobboard.job": "\(job.id)", "jobboard.error": "\(refusal)"]
+        logger.warning("the job was not started, since its claim can't be made its last", metadata: details)
         throw JobboardWorker.Suspend(delay: .seconds(5))
     }
 

@@ -54,13 +54,8 @@ extension JobLoop {
     private func claim(_ count: Int, from source: Source, wait: Duration, _ session: JobSession) async throws(JobboardError)
         -> [Job]
     {
-        if let racing = board as? any RacingJobBoard {
-            return try await racing.claimSeeingRaces(
-                worker: worker, count: count, wait: wait, session: session, priorities: configuration.priorities,
-                name: source.name, board: source.board, support: support)
-        }
-        return try await board.claimNext(
-            worker: worker, count: count, wait: wait, session: session, priorities: configuration.priorities, name: source.name,
-            board: source.board, timeout: nil)
+        try await board.claimForWorker(
+            worker, count: count, wait: wait, session: session, priorities: configuration.priorities, name: source.name,
+            board: source.board)
     }
 }

@@ -11,14 +11,14 @@ extension JobboardWorker {
         public let reason: String
     }
 
-    /// Replays the unfinished strict jobs of the worker's boards against its handlers, as a check before a deployment.
+    /// Replays the unfinished jobs of the worker's boards against its handlers, as a check before a deployment.
     ///
     /// It needs only a `read` token. No step's closure runs, and the library's writes are refused, but **the code between steps
     /// does run**. Middleware doesn't.
     /// - Throws: `JobboardError` if the jobs can't be read; `CancellationError`.
     public func check() async throws -> [Misfit] {
         let loops = try makeLoops(isChecking: true)
-        guard let readable = board as? any ListingJobBoard else { throw loops[0].lackOfRaces("check") }
+        let readable = loops[0].board
         var misfits: [Misfit] = []
         for name in [configuration.board ?? board.name] + configuration.otherBoards {
             for try await listed in readable.unfinishedJobs(on: name) {

@@ -29,9 +29,8 @@ extension JobboardWorker {
         public var shutdown = Shutdown.finish(within: defaultGrace(ProcessInfo.processInfo.environment)) {
             didSet { isShutdownDefault = false }
         }
-        /// Whether the handlers follow the rules of strict apps, which new programs should choose; see `Docs/Workflows.md`. It
-        /// needs format 6. `HandlerOptions.strict` overrides it. Default: false.
-        public var strict = false
+        /// Has no effect, since steps have only one set of rules. If it is false, `run` throws `invalid_argument`.
+        public var strict = true
         package var isShutdownDefault = true
         /// Called with true when a job was claimed, and with false when the worker is done with it. Called in the same way for
         /// each pause.
@@ -42,12 +41,11 @@ extension JobboardWorker {
         package var runsScripts = false
         /// The worker only replays jobs, to find those that it would hold.
         var isChecking = false
-        var guesses: any Guesses = RuntimeGuesses()
 
         /// The defaults.
         public init() {}
 
-        /// The defaults, apart from `strict`.
+        /// The defaults; see `strict`.
         public init(strict: Bool) { self.strict = strict }
 
         package static func defaultGrace(_ environment: [String: String]) -> Duration {

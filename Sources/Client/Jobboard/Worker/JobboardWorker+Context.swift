@@ -45,19 +45,23 @@ extension JobboardWorker {
 
         /// Once the job has steps, other code has been able to read the details.
         func details<Input: Decodable>(of job: Job, as type: Input.Type) throws(JobboardError) -> Input {
-            try StrictFault.marking(isStrict && steps.hasRecord) { () throws(JobboardError) -> Input in try job.details(as: type)
-            }
+            guard steps.hasRecord else { return try job.details(as: type) }
+            return try HandlerFault.markingMisfit { () throws(JobboardError) -> Input in try job.details(as: type) }
         }
 
         /// Calls a handler, and throws `Suspend` if the job must wait, even if the handler has caught that.
         func run(_ handler: Handler) async throws -> Verdict {
+            steps.withReplay { [task = steps.origin.task] in $0.unrecorded?.root = task }
             do {
-                let verdict = try await steps.call(handler, with: self)
+                let verdict = try await StepStore.handling.withValue(steps) { try await handler(self) }
                 guard steps.isUnwinding else { return verdict }
             } catch {
-                guard steps.isUnwinding, !(error is Suspend) else { throw error }
+                if error is Suspend { throw error }
                 // The step that failed may be the one that asks for what the job would wait for.
-                if !isStrict || error is any StepError, steps.withReplay({ $0.gate.dropHaltsIfStepFailed() }) { throw error }
+                if !steps.isUnwinding || error is any StepError && steps.withReplay({ $0.gate.dropHaltsIfStepFailed() }) {
+                    steps.holdIfMendable(error)
+                    throw error
+                }
             }
             logger.warning("the handler caught Suspend; the job is suspended all the same")
             throw Suspend()
@@ -76,8 +80,11 @@ extension JobboardWorker {
 
     /// Thrown by a handler or a step if running the job again can't help. The job is trashed, with the reason as its failure.
     public struct Reject: Error, Sendable, Equatable, CustomStringConvertible {
+        enum Source: Sendable { case handler, request, invalidName }
+
         /// The reason, in one line.
         public var reason: String
+        var source = Source.handler
 
         /// An error with its reason, in one line.
         public init(_ reason: String) {

@@ -8,21 +8,19 @@ extension JobboardWorker {
     /// worker.register("ship", Order.self, options: options) { order, _ in try await ship(order) }
     /// ```
     public struct HandlerOptions: Sendable {
-        /// How long the handler and its middleware may run; nil for no limit. Its task is then cancelled, and the job fails
-        /// whatever the handler returns.
+        /// How long each stretch of code between steps may run, and the default of `StepOptions.timeout`; nil for no limit. If
+        /// a stretch reaches it, the handler's task is cancelled, and the job fails whatever the handler returns.
         ///
         /// A task can't be killed. If the handler still runs five seconds later, the job fails without waiting for it, and the
         /// handler counts towards `Configuration.concurrency` until it returns. A failure that would start the job's `onTrash`
         /// waits up to a minute.
-        ///
-        /// In a strict handler it limits each stretch of code between steps, and is the default of `StepOptions.timeout`.
         public var timeout: Duration?
         /// The delay after a failure, unless the handler's verdict has one; nil for the board's backoff.
         public var backoff: Backoff?
-        /// Whether this handler is strict; nil for `Configuration.strict`.
+        /// As `Configuration.strict`.
         public var strict: Bool?
-        /// Whether the handler starts at most once for each job, which needs format 6. If it fails, or its outcome is unknown,
-        /// the job is trashed. Its steps get one attempt, and it can't wait, continue or have a backoff.
+        /// Whether the handler starts at most once for each job. If it fails, or its outcome is unknown, the job is trashed.
+        /// Its steps get one attempt, and it can't wait, continue or have a backoff.
         public var atMostOnce = false
 
         /// By default there is no time limit, and the board chooses the backoff.
@@ -31,7 +29,7 @@ extension JobboardWorker {
             self.backoff = backoff
         }
 
-        /// Options that override `Configuration.strict`.
+        /// The same; see `strict`.
         public init(timeout: Duration? = nil, backoff: Backoff? = nil, strict: Bool) {
             self.init(timeout: timeout, backoff: backoff)
             self.strict = strict

@@ -43,7 +43,7 @@ public final class JobboardWorker: Service, Sendable {
 
     /// Creates a worker. Register its handlers, then call `run`.
     /// - Parameters:
-    ///   - board: where the jobs are, such as a `JobboardClient`.
+    ///   - board: a `JobboardClient`, or in tests an `InMemoryJobBoard`.
     ///   - name: the name under which the worker claims jobs. Workers that run at the same time need different names.
     ///   - middleware: wraps each handler; the first one is the outermost.
     ///   - logger: logs problems such as failed claims; nil to log nothing.
@@ -63,8 +63,8 @@ public final class JobboardWorker: Service, Sendable {
     /// Registers a handler for the jobs of one name, whose details are an `Input` as JSON. The job is consumed when the handler
     /// returns.
     ///
-    /// Details that can't be decoded count as a failure of the job, but a strict worker holds a job that has steps. Each name
-    /// can be registered once, before `run`.
+    /// Details that can't be decoded count as a failure of the job, but a job that has steps is held. Each name can
+    /// be registered once, before `run`.
     public func register<Input: Decodable & Sendable>(
         _ name: String, _ input: Input.Type, handler: @escaping @Sendable (Input, Context) async throws -> Void
     ) {
@@ -132,7 +132,8 @@ public final class JobboardWorker: Service, Sendable {
     /// more jobs, and running handlers end as `Configuration.shutdown` says; after a cancellation they are cancelled at once.
     /// When this method returns, no handler is running.
     /// - Throws: `JobboardError` if a claim fails with an error that a retry can't fix; `invalid_argument` if no handler is
-    ///   registered or a handler's options are out of range; `CannotRun` if a handler threw it with `isPassing` false.
+    ///   registered or a handler's options are out of range; `unsupported` if the cluster is too old, or the board is of
+    ///   another type; `CannotRun` if a handler threw it with `isPassing` false.
     public func run() async throws {
         let loops = try makeLoops(isChecking: false)
         let sessions = loops[0].sessions
@@ -150,24 +151,27 @@ public final class JobboardWorker: Service, Sendable {
     func makeLoops(isChecking: Bool) throws(JobboardError) -> [JobLoop] {
         let registered = registered.withLockedValue { $0 }
         for entry in registered { try entry.options.validate() }
+        guard self.configuration.strict, !registered.contains(where: { $0.options.strict == false }) else {
+            throw JobboardError(
+                .invalidArgument, "strict can't be false, since steps always record their attempts and errors; remove the option")
+        }
+        guard let board = board as? any WorkerBoard else {
+            throw JobboardError(
+                .unsupported, "a worker needs a JobboardClient or an InMemoryJobBoard, not \(type(of: self.board))")
+        }
         var configuration = self.configuration
         configuration.isChecking = isChecking
         let sessions = SessionKeeper(
             board: board, ttl: configuration.lease, checksClaims: configuration.checksClaims,
             entity: entity(names: registered.flatMap(\.names)), clock: clock,
             logger: logger)
-        let isStrict = registered.contains { $0.options.strict ?? configuration.strict }
         let loops = registered.map { registered in
             JobLoop(
                 board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
                 clock: clock, logger: logger, options: registered.options,
-                handler: isChecking ? registered.handler : wrapped(registered.handler), support: isStrict ? .attempts : .races)
+                handler: isChecking ? registered.handler : wrapped(registered.handler))
         }
         guard !loops.isEmpty else { throw JobboardError(.invalidArgument, "no handler is registered") }
-        guard !isStrict || board is any RacingJobBoard else { throw loops[0].lackOfRaces("strict") }
-        if registered.contains(where: { $0.options.atMostOnce }), !(board is any RacingJobBoard) {
-            throw loops[0].lackOfRaces("atMostOnce")
-        }
         return loops
     }
 

@@ -31,12 +31,9 @@ package struct SavedOutcome: Sendable, Equatable {
         }
         writer.key("post")
         writer.beginArray()
-        for job in followUps { writer.write(job, fields: Self.fields) }
+        for job in followUps { writer.write(job, fields: JobField.inputs) }
         writer.endArray()
         writer.endObject()
         return writer.bytes
     }
-
-    /// A worker of 0.4.0 would refuse an outcome with the key that is left out.
-    private static let fields: [JobField] = JobField.inputs.filter { $0.key != "max_failures_is_default" }
 }

@@ -1,6 +1,6 @@
 public import BoardRules
 
-/// A board on which a worker can trash a job that must not run again. On other boards such a job is abandoned as a failure.
+/// A board on which a job that must not run again can be trashed.
 public protocol TrashingJobBoard: JobBoard {
     /// Moves a job to the trash: an unclaimed job, or one that `worker` has claimed.
     /// - Parameter reason: kept as the job's `lastFailure`.

@@ -5,8 +5,7 @@ import Jobboard
 /// Interprets one run of a generated program. Tests/Conformance/programs/README.md defines the instructions.
 struct DriverPrograms: Sendable {
     /// Which of the optional instructions it knows.
-    static let calls = ["first", "continue", "version", "strict"]
-    static let isStrict = ProcessInfo.processInfo.environment["DRIVER_STRICT"] == "1"
+    static let calls = ["first", "continue", "version"]
     static let gates = Gates()
     private static let hasOldCode = ProcessInfo.processInfo.environment["DRIVER_OLD_CODE"] == "1"
 
@@ -180,14 +179,13 @@ struct DriverPrograms: Sendable {
     }
 
     private func step(_ name: String, _ given: DriverValue) async throws -> String {
-        guard Self.isStrict, let attempts = given["attempts"].int else {
+        guard let attempts = given["attempts"].int else {
             return try await context.step(name, keepsError: given["keep"].isTrue) { try await work(given) }
         }
         return try await context.step(name, options: JobboardWorker.StepOptions(attempts: attempts)) { try await work(given) }
     }
 
     private func work(_ given: DriverValue) async throws -> String {
-        if context.job.failures < given["fails"].int ?? 0 { throw Failure(description: "a passing error") }
         if given["broken"].isTrue, await !hold(given) { throw tried("broken", given) }
         if let times = given["flaky"].int, await Self.gates.countTry(at: given["at"].string ?? "") <= times {
             throw tried("flaky", given)

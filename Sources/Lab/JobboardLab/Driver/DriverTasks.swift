@@ -21,7 +21,7 @@ struct DriverTasks: Sendable {
     let client: JobboardClient
 
     func worker(_ request: DriverValue, logger: Logger) -> JobboardWorker {
-        var configuration = JobboardWorker.Configuration(strict: DriverPrograms.isStrict)
+        var configuration = JobboardWorker.Configuration()
         configuration.concurrency = request["concurrency"].int ?? configuration.concurrency
         configuration.lease = request["ttl_ms"].milliseconds ?? configuration.lease
         if let grace = request["grace_ms"].milliseconds { configuration.shutdown = .finish(within: grace) }

@@ -6,15 +6,11 @@ import Jobboard
 extension ScriptRun {
     /// A sleep or a wait for a signal. In a loop, its step is `NAME#2` and so on.
     func settled(wait: NewStep) async throws -> JobStep {
-        var wait = wait
-        if !isStrict, let failed = folder?.lines(of: .unhandled).last { wait.markAsPause(after: failed) }
-        let isAfterRenaming = wait.signal != nil && folder?.lines(of: .renamed).contains(wait.name) == true
         var job = try await beginWaiting(wait.name, using: [])
         while true {
             // Without the worker, there is no telling which of the steps the run has passed.
-            var new = folder == nil ? wait : wait.named(name(of: wait, in: job))
+            let new = folder == nil ? wait : wait.named(job.stepList.nextName(of: wait.name, isRace: false, passed: passed))
             try require(new.name, toBe: .init(new.stepKind), in: job)
-            if isAfterRenaming { new.digest = WaitNames.digestAfterRenaming }
             let isMissing = try step(new.name, kind: new.stepKind, of: job) == nil
             if isMissing {
                 if new.signal != nil { try requireNoUnaskedWait(before: new.name, [new], in: job) }
@@ -25,14 +21,10 @@ extension ScriptRun {
             let isRenamed = !(step.signal ?? "").hasSameBytes(as: new.signal ?? "")
             // A command in the background may just have taken the name.
             if isRenamed, isMissing { continue }
-            if isRenamed, isStrict {
+            if isRenamed {
                 throw hold("the wait '\(new.name)' was recorded for '\(step.signal ?? "")', but is now for '\(new.signal ?? "")'")
             }
             guard step.isSettled else { throw try await suspend(for: [step.name]) }
-            if isRenamed {
-                Console.warn("job \(id): \(wait.warningOfRenamedSignal)")
-                try folder?.add([wait.name], to: .renamed)
-            }
             try pass([step.name])
             return step
         }
@@ -70,7 +62,7 @@ extension ScriptRun {
     func settled(race: String, of waits: [NewStep], childBoard: String?) async throws -> (index: Int, step: JobStep) {
         var job = try await beginWaiting(race, using: [])
         try requireRaces(of: job, for: "first")
-        let name = name(ofRace: race, waits, in: job)
+        let name = job.stepList.nextName(of: race, isRace: true, passed: passed)
         try require(name, toBe: .race, in: job)
         let wanted = waits.indices.map { waits[$0].named("\(name)[\($0)]") }
         if let misfit = job.stepList.misfit(ofRace: name, waits) {
@@ -106,23 +98,6 @@ extension ScriptRun {
     }
 
     private static let changedRace = "the waits of a race have changed while a job was waiting in it"
-
-    private func name(of wait: NewStep, in job: Job) -> String {
-        if isStrict { return job.stepList.nextName(of: wait.name, isRace: false, passed: passed) }
-        var names = WaitNames(job.stepList, passed: passed)
-        return names.take(wait.name, for: [wait], mayTakeRenamed: true).name
-    }
-
-    private func name(ofRace race: String, _ waits: [NewStep], in job: Job) -> String {
-        let next = job.stepList.nextName(of: race, isRace: true, passed: passed)
-        if isStrict { return next }
-        var names = WaitNames(job.stepList, passed: passed)
-        let found = names.take(race, for: waits, isRace: true).name
-        guard job.stepList.members(of: found).isEmpty else { return found }
-        // The recorded race may be another one of this name, in the handling of an error that has passed. So it isn't taken.
-        if job.stepList.members(of: next).contains(where: { $0.state == .pending }) { folder?.advise(Self.changedRace) }
-        return found
-    }
 
     private func beginWaiting(_ name: String?, using names: [String]) async throws -> Job {
         if isInStep, let name { throw rejection("'\(name)' can't wait inside another step, whose work would be repeated") }

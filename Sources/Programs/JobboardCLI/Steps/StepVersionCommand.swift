@@ -54,7 +54,7 @@ struct StepVersionCommand: AsyncParsableCommand {
         // A step that this run has added says nothing about the earlier ones.
         let replayed = passed.subtracting(folder.lines(of: .performed).map { Array($0.utf8) })
         let own = steps.indices.filter { !steps[$0].isInternal && replayed.contains(Array(steps[$0].name.utf8)) }
-        return steps.hasPassed(besides: passed, own: own, isConcurrent: false)
+        return steps.hasPassed(besides: passed, own: own)
             || ScriptRun.checkpointedNames(of: job).contains { (bytes: [UInt8]) -> Bool in
                 let name = String(decoding: bytes, as: UTF8.self)
                 return !JobStep.isInternal(name: name) && !passed.contains(bytes) && steps.offset(of: name) == nil

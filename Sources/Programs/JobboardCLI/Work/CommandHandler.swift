@@ -37,7 +37,6 @@ struct CommandHandler: Sendable {
             throw JobboardWorker.CannotRun(error.description, isPassing: error.isPassing)
         }
         if folder.exists {
-            claim.noteSteps()
             advice.give(folder.lines(of: .advice), for: claim.job.name)
             await reportLateResult(notedIn: folder, claim)
         }

@@ -217,7 +217,6 @@ struct WorkCommand: AsyncParsableCommand {
         }
         var configuration = JobboardWorker.Configuration()
         configuration.runsScripts = true
-        configuration.strict = strict
         configuration.otherBoards = Array(boards.dropFirst())
         configuration.inOrder = inOrder
         configuration.concurrency = min(concurrency, 1000)

@@ -30,7 +30,7 @@ struct ManualTabs {
 
     static func work(_ client: JobboardClient) async throws {
         // tab worker
-        let worker = JobboardWorker(board: client, name: "w1", configuration: .init(strict: true))
+        let worker = JobboardWorker(board: client, name: "w1")
         worker.register("resize", Image.self) { image, _ in "small-\(image.file)" }
         // tab steps
         worker.register("order", Order.self) { order, context in

@@ -1,7 +1,7 @@
 import BoardRules
 import NIOConcurrencyHelpers
 
-/// The checkpoint of a job during one run, with the handler's own value and the steps that are not recorded.
+/// The checkpoint of a job during one run, with the handler's own value and any results of steps that it holds.
 final class CheckpointStore: Sendable {
     private typealias Change = @Sendable (inout StepEnvelope) -> Void
 
@@ -15,10 +15,7 @@ final class CheckpointStore: Sendable {
     private let loop: JobLoop
     private let state: NIOLockedValueBox<State>
 
-    /// - Parameter isDone: whether the job has a step of this name that is done. A claim may show those in the checkpoint too.
-    init(_ job: Job, loop: JobLoop, isDone: (String) -> Bool) {
-        var envelope = StepEnvelope(job.checkpoint ?? [])
-        envelope.removeSteps(where: isDone)
+    init(_ job: Job, loop: JobLoop, envelope: StepEnvelope) {
         self.job = job
         self.loop = loop
         state = NIOLockedValueBox(State(envelope: envelope))
@@ -48,7 +45,7 @@ final class CheckpointStore: Sendable {
     /// What an earlier run has stored with `save(outcome:)`.
     var outcome: [UInt8]? { state.withLockedValue { $0.envelope.outcome } }
 
-    /// The steps stay if there is space, for workers that don't know saved outcomes and run the handler again.
+    /// The steps stay if there is space, for a restore that drops the outcome and runs the handler again.
     func save(outcome: [UInt8]) async throws(JobboardError) {
         var error = await write { envelope in envelope.outcome = outcome }
         if error?.code == .tooLarge {
@@ -58,31 +55,6 @@ final class CheckpointStore: Sendable {
             }
         }
         if let error { throw error }
-    }
-
-    var envelope: StepEnvelope { state.withLockedValue { $0.envelope } }
-
-    /// Makes sure that at least the mark of a step can be stored, before any work is done.
-    func prepare(_ step: String) async throws {
-        var envelope: StepEnvelope = state.withLockedValue { $0.envelope }
-        envelope.markUnstored(step)
-        guard envelope.json.count <= BoardLimits().checkpointBytes else {
-            throw JobboardWorker.Reject("can't store step '\(step)': the job's checkpoint is full")
-        }
-        // A write that changes nothing finds out whether the board has checkpoints.
-        if !loop.hasCheckpoints.withLockedValue({ $0 }) { try await store(step, change: { _ in }) }
-    }
-
-    func add(_ result: [UInt8], of step: String) async throws {
-        try await store(step, change: { envelope in envelope.add(result, of: step) })
-    }
-
-    func markUnstored(_ step: String) async throws {
-        try await store(step, change: { envelope in envelope.markUnstored(step) })
-    }
-
-    private func store(_ step: String, change: @escaping Change) async throws {
-        try await loop.store(step) { await write(change) }
     }
 
     /// Each write replaces the whole checkpoint, so it waits for the one before. It has a task of its own, which a cancellation
@@ -112,7 +84,6 @@ final class CheckpointStore: Sendable {
             return error
         }
         state.withLockedValue { $0.envelope = changed }
-        loop.hasCheckpoints.withLockedValue { $0 = true }
         return nil
     }
 }

@@ -4,69 +4,37 @@ import NIOConcurrencyHelpers
 
 /// The calls to the board that steps need.
 extension JobLoop {
-    /// What is known about the board's support for `record`.
-    enum Records: Sendable {
-        case unknown
-        case supported
-        /// At this time. The cluster may be finalized later.
-        case refused(at: Duration)
-    }
-
-    private static let timeToRemember = Duration.seconds(10)
     private static let timeBetweenWarnings = Duration.seconds(10)
-
-    /// Finds out before any work is done. A record without steps is always refused, and the kind of refusal is the answer.
-    /// - Parameter mayRemember: whether a recent no will do.
-    func recordsSteps(of job: Job, mayRemember: Bool) async throws -> Bool {
-        guard !isStrict(job) else { return true }
-        switch records.withLockedValue({ $0 }) {
-        case .supported: return true
-        case .refused(let time) where mayRemember && clock.now - time < Self.timeToRemember: return false
-        case .refused, .unknown: break
-        }
-        let refusal = try await persist { await record([], of: job) }
-        if let refusal, refusal.code != .unsupported, refusal.code != .invalidArgument { throw refusal }
-        let isSupported = refusal?.code != .unsupported
-        let known: Records = isSupported ? .supported : .refused(at: clock.now)
-        records.withLockedValue { $0 = known }
-        return isSupported
-    }
 
     /// Returns the refusal, if there is one.
     func record(_ steps: [NewStep], of job: Job) async -> JobboardError? {
-        do throws(JobboardError) {
-            if isStrict(job) {
-                if let refusal = await attempt(.record(request(steps, of: job))) { throw refusal }
-                return nil
-            }
-            _ = try await board.record(
-                steps, of: job.id, worker: worker, fence: job.fence ?? 0, childBoard: nil, suspendingFor: nil, board: job.board,
-                timeout: nil)
-            return nil
-        } catch {
-            // A backup of an older format may have replaced the cluster.
-            if error.code == .unsupported, !steps.isEmpty { records.withLockedValue { $0 = .unknown } }
-            warnIfFull(error, job)
-            return error
-        }
+        let refusal = await record(request(steps, of: job), of: job)
+        if let refusal { warnIfFull(refusal, job) }
+        return refusal
     }
 
     func record(_ request: SuspensionPlan.Request, of job: Job, suspendingFor wait: StepWait?) async throws(JobboardError) {
-        guard request.isRace || isStrict(job) else {
-            _ = try await board.record(
-                request.steps, of: job.id, worker: worker, fence: job.fence ?? 0, childBoard: request.childBoard,
-                suspendingFor: wait, board: job.board, timeout: nil)
-            return
-        }
         var want = self.request(request.steps, of: job, childBoard: request.childBoard, wait: wait)
         want.isRace = request.isRace
         want.handled = request.handled
-        if let refusal = await attempt(.record(want)) { throw refusal }
+        if let refusal = await record(want, of: job) { throw refusal }
+    }
+
+    /// First marks a job with `UnrecordedErrors`, if the cluster would forget them at this request.
+    func record(_ want: StepRequest, of job: Job) async -> JobboardError? {
+        let values = job.workflow?.values ?? JobWorkflow.Values()
+        let forgets = want.hold != nil || want.steps.contains(where: \.isError) || values.steps.isEmpty
+        if forgets, values.lacksUnrecordedErrorsMark(checkpoint: StepEnvelope(job.checkpoint ?? [])) {
+            let mark = NewStep(JobStep.unrecordedErrorsMark, .value(Array("true".utf8)))
+            // A job without space for it can begin nothing new, and must still be held.
+            if let refusal = await attempt(.record(request([mark], of: job))), refusal.code != .tooLarge { return refusal }
+        }
+        return await attempt(.record(want))
     }
 
     func request(_ steps: [NewStep], of job: Job, childBoard: String? = nil, wait: StepWait? = nil) -> StepRequest {
         var request = StepRequest(credential(of: job), steps: steps, childBoard: childBoard, wait: wait)
-        request.recordsErrors = isStrict(job)
+        request.recordsErrors = true
         return request
     }
 
@@ -74,11 +42,10 @@ extension JobLoop {
         ClaimCredential(board: job.board, job: job.id, who: worker, fence: job.fence ?? 0)
     }
 
-    /// Sends a command of format 5. Returns the refusal, if there is one.
+    /// Returns the refusal, if there is one.
     func attempt(_ command: WorkflowCommand) async -> JobboardError? {
-        guard let racing = board as? any RacingJobBoard else { return lackOfRaces("this call") }
         do throws(JobboardError) {
-            try await racing.perform(command, timeout: nil)
+            try await board.perform(command, timeout: nil)
             return nil
         } catch {
             return error
@@ -88,12 +55,6 @@ extension JobLoop {
     /// In a task of its own, since the run's is usually cancelled.
     func windUp(_ job: Job, with steps: [NewStep], hasEnded: Bool, result: [UInt8]? = nil) async -> JobboardError? {
         await Task { await attempt(.windUp(credential(of: job), steps: steps, hasEnded: hasEnded, result: result)) }.value
-    }
-
-    /// Why a job without `ownerSeesRaces` can't do this.
-    func lackOfRaces(_ what: String) -> JobboardError {
-        guard !(board is any RacingJobBoard) else { return .needsFormatFive(what) }
-        return JobboardError(.unsupported, "\(what) needs a JobboardClient or an InMemoryJobBoard, not \(type(of: board))")
     }
 
     /// Returns whether steps or children were refused for lack of room. Many jobs may meet that again and again.
@@ -137,4 +98,8 @@ extension JobLoop {
         }
         return nil
     }
+}
+
+extension NewStep {
+    fileprivate var isError: Bool { if case .error = action { true } else { attemptOf != nil } }
 }

@@ -3,7 +3,7 @@ import BoardRules
 // For jobs that outlive their steps' limits, or the code that began them.
 extension JobboardWorker.Context {
     /// Starts the job again with new details, and without its steps, checkpoint and progress. It keeps its id, key, signals,
-    /// callers and `onTrash`; its unfinished children are cancelled unless they are detached. Needs format 5.
+    /// callers and `onTrash`; its unfinished children are cancelled unless they are detached.
     ///
     /// ```swift
     /// let amount = try await context.waitFor("deposit", as: Int.self)
@@ -11,7 +11,7 @@ extension JobboardWorker.Context {
     /// ```
     ///
     /// - Throws: `Suspend`, once the steps of other tasks have ended; `Reject` inside a step, or if the details can't be
-    ///   encoded; `JobboardError` with `unsupported` before format 5; `CancellationError`.
+    ///   encoded; `CancellationError`.
     public func continueWith(_ details: some Encodable) async throws -> Never {
         throw try await request("continueWith") { () async throws -> JobboardWorker.Suspend in
             try await steps.continueJob(with: try JobboardWorker.encodeResult(details, what: "the details to continue with"))

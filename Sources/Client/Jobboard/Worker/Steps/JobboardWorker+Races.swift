@@ -25,19 +25,18 @@ extension JobboardWorker {
         /// Its position among the waits, from 0.
         public let index: Int
         let step: JobStep
-        let isStrict: Bool
 
         /// The signal's value or the child's result, decoded from JSON. A sleep has `null`.
         /// - Throws: `invalid_argument` if it doesn't match the type.
         public func value<Value: Decodable>(as type: Value.Type) throws(JobboardError) -> Value {
-            try step.value(as: type, isStrict: isStrict)
+            try step.received(as: type)
         }
     }
 }
 
 extension JobboardWorker.Context {
     /// Waits for the first of several signals, sleeps and children. Every run gets the same winner, and the other waits take no
-    /// signal. Needs format 5.
+    /// signal.
     ///
     /// ```swift
     /// let winner = try await context.first("reply", .signal("approval"), .sleep(for: .seconds(86_400)))
@@ -46,8 +45,7 @@ extension JobboardWorker.Context {
     ///
     /// The waits are the steps `NAME[0]`, `NAME[1]` and so on; in a loop, then `NAME#2[0]`.
     /// - Parameter board: the board of the children; nil for this job's.
-    /// - Throws: `ChildFailed` if a trashed child wins; `JobboardError` with `unsupported` before format 5; the errors of
-    ///   `sleep`.
+    /// - Throws: `ChildFailed` if a trashed child wins; the errors of `sleep`.
     public func first(_ name: String, _ waits: JobboardWorker.Wait..., board: String? = nil) async throws -> JobboardWorker.Winner
     {
         try await first(name, waits, board: board)
@@ -63,6 +61,6 @@ extension JobboardWorker.Context {
         var step = outcome.steps[0]
         step.value = try await steps.results(of: [step])[0]
         step.isReferenced = false
-        return JobboardWorker.Winner(index: outcome.index, step: step, isStrict: isStrict)
+        return JobboardWorker.Winner(index: outcome.index, step: step)
     }
 }

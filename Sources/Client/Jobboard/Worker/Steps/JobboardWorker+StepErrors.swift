@@ -3,7 +3,7 @@ import WireFormat
 
 extension JobboardWorker {
     /// Unwinds a handler whose job must wait, or start again. Let it pass. All later steps throw it too. The job is suspended
-    /// whatever the handler does after it, unless a step has thrown before and the handler ends with another error.
+    /// whatever the handler does after it, unless it ends with the error of a step that has failed before.
     public struct Suspend: Error, Sendable, CustomStringConvertible {
         /// Set by a handler that records its steps in another way.
         var report: JobLoop.Report?
@@ -50,8 +50,8 @@ extension JobboardWorker {
         public var description: String { "child '\(step)' (job \(child.id)) was trashed" + (failure.map { ": \($0)" } ?? "") }
     }
 
-    /// The last error of a strict step, or the error that a step has kept. Every later run gets this too, so the job is trashed
-    /// if its handler throws it. Branch on its `type` and `message`, which are the same in each run.
+    /// The last error of a step. Every later run gets this too, so the job is trashed if its handler throws it.
+    /// Branch on its `type` and `message`, which are the same in each run.
     public struct StepFailed: Error, Sendable, Equatable, CustomStringConvertible {
         /// The name of the step.
         public let step: String
@@ -60,7 +60,6 @@ extension JobboardWorker {
         /// The error's text.
         public let message: String
         var detailsJSON: [UInt8]?
-        var isStrict = false
 
         /// What happened.
         public var description: String { "step '\(step)' failed with \(type): \(message)" }
@@ -87,24 +86,25 @@ extension JobboardWorker.StepFailed: StepError {
         error is JobboardWorker.Reject || error is JobboardWorker.CannotRun || error is CancellationError || Task.isCancelled
     }
 
-    init(keeping error: any Error, of step: String, isStrict: Bool) {
-        self.init(step: step, type: "\(Swift.type(of: error))", message: JobLoop.shortened("\(error)"), isStrict: isStrict)
-        guard isStrict, let detailed = error as? any JobboardWorker.DetailedError else { return }
+    init(keeping error: any Error, of step: String) {
+        self.init(step: step, type: "\(Swift.type(of: error))", message: JobLoop.shortened("\(error)"))
+        guard let detailed = error as? any JobboardWorker.DetailedError else { return }
         let json = try? JSONCoding.encode(detailed.details, what: "the details")
         if json?.elementsEqual("null".utf8) == false { detailsJSON = json }
     }
 
     init(exceeding timeout: Duration, in step: String) {
-        self.init(step: step, type: "Timeout", message: "ran longer than its timeout of \(timeout)", isStrict: true)
+        self.init(step: step, type: "Timeout", message: "ran longer than its timeout of \(timeout)")
     }
 
-    /// Other clients can keep any JSON.
-    init(_ step: JobStep, isStrict: Bool) {
+    /// Other clients can record any JSON, and some have stored an error's attributes in place of its details.
+    init(_ step: JobStep) {
         let stored = try? JSONCoding.decode(Stored.self, from: step.value, what: "the error")
         self.init(
             step: step.name, type: stored?.type ?? "Error",
-            message: stored?.message ?? String(decoding: step.value, as: UTF8.self), isStrict: isStrict)
-        let details = (try? JSONReader.read(step.value))?.members?.first { $0.name == "details" && !$0.value.isNull }
+            message: stored?.message ?? String(decoding: step.value, as: UTF8.self))
+        let members: [JSONValue.Member] = (try? JSONReader.read(step.value))?.members?.filter { !$0.value.isNull } ?? []
+        let details = members.first { $0.name == "details" } ?? members.first { $0.name == "attributes" }
         detailsJSON = details.map { Array(step.value[$0.value.range]) }
     }
 

@@ -1,7 +1,7 @@
 public import BoardRules
 
 extension JobboardWorker {
-    /// How a step of a strict handler is retried. Between two attempts its job is suspended.
+    /// How a step is retried. Between two attempts its job is suspended.
     ///
     /// ```swift
     /// let options = JobboardWorker.StepOptions(attempts: 3, backoff: .init(first: .seconds(3600))) { $0 is CardStolen }
@@ -35,8 +35,8 @@ extension JobboardWorker {
         }
     }
 
-    /// Asks for another try after a delay. In a step of a strict handler that is a failed attempt. Elsewhere the job is given
-    /// back without a failure.
+    /// Asks for another try after a delay. In a step that is a failed attempt. Elsewhere the job is given back without
+    /// a failure.
     public struct Retry: Error, Sendable, Equatable, CustomStringConvertible {
         /// The delay.
         public var after: Duration
@@ -48,7 +48,7 @@ extension JobboardWorker {
         public var description: String { "try again after \(after)" }
     }
 
-    /// An error that gives data to the handler, if it is the last one of a strict step; see `StepFailed.details(as:)`.
+    /// An error that gives data to the handler, if it is the last one of a step; see `StepFailed.details(as:)`.
     public protocol DetailedError: Error {
         /// The type of the data.
         associatedtype Details: Encodable
@@ -62,7 +62,7 @@ extension JobboardWorker.StepFailed {
     /// - Throws: `invalid_argument` if they don't match the type.
     public func details<Details: Decodable>(as type: Details.Type) throws(JobboardError) -> Details? {
         guard let detailsJSON else { return nil }
-        return try StrictFault.marking(isStrict) { () throws(JobboardError) -> Details in
+        return try HandlerFault.markingMisfit { () throws(JobboardError) -> Details in
             try JSONCoding.decode(type, from: detailsJSON, what: "the error of step '\(step)'")
         }
     }

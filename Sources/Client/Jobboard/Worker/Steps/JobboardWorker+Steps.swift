@@ -9,19 +9,18 @@ extension JobboardWorker.Context {
     /// try await context.step("mail") { try await sendReceipt(for: payment) }
     /// ```
     ///
-    /// In a strict handler, a step that throws is retried as `StepOptions` says, and its last error is recorded and thrown as
-    /// `StepFailed`. Otherwise the handler gets the error itself, and may try the step again under its name.
+    /// A step that throws is retried as `StepOptions` says, and its last error is recorded and thrown as `StepFailed`. A step
+    /// inside another throws the error of `body` itself, and is retried with the outer one.
     ///
     /// A step that is cut off before its result is stored runs again. While the cluster is unavailable, storing is retried for as
     /// long as the claim lasts. A step whose result can't be stored does not run again when the job is restored, unless it is
     /// renamed or dropped.
     ///
-    /// A result has at most 1 MiB, and a job has at most 10,000 steps with 3 MiB. Before format 4, all results share the 64 KiB
-    /// of the job's checkpoint. So do those of steps whose name is empty, longer than 255 bytes or has control characters.
+    /// A result has at most 1 MiB, and a job has at most 10,000 steps with 3 MiB. Its name has 1 to 255 bytes, and no
+    /// control characters.
     /// - Returns: the stored result, decoded from JSON, also if `body` has just run.
-    /// - Throws: what `body` throws; `Reject` if the name is used twice in one run, if the result can't be stored or decoded, or
-    ///   if the cluster lacks format 3; `JobboardError` if the claim is lost, or the result of an earlier run can't be decoded;
-    ///   `Suspend` if the handler is unwinding; `CancellationError`.
+    /// - Throws: `StepFailed`; `Reject` if the name is invalid or used twice in one run, or if the result can't be stored or
+    ///   decoded; `Suspend` if the handler is unwinding; `CancellationError`.
     @discardableResult
     public func step<Value: Codable>(_ name: String, _ body: () async throws -> Value) async throws -> Value {
         try await step(name, keepsError: false, body)
@@ -32,21 +31,20 @@ extension JobboardWorker.Context {
         try await step(name, keepsError: false, body)
     }
 
-    /// Runs a step whose error may be stored too, so that the handler can branch on it.
-    /// - Parameter keepsError: if `body` throws, this run and all later ones get `StepFailed`. `Reject`, `CannotRun` and errors
-    ///   after a cancellation are never kept. Needs format 4.
+    /// Runs a step whose first error may be its last, so that the handler can branch on it at once.
+    /// - Parameter keepsError: if `body` throws, this run and all later ones get `StepFailed`, also inside another step.
     @discardableResult
     public func step<Value: Codable>(_ name: String, keepsError: Bool, _ body: () async throws -> Value) async throws -> Value {
         try await step(name, keepsError: keepsError, options: nil, body)
     }
 
-    /// Runs a step that has no result, and whose error may be stored.
+    /// Runs a step that has no result, and whose first error may be its last.
     public func step(_ name: String, keepsError: Bool, _ body: () async throws -> Void) async throws {
         try await run(name, keepsError: keepsError, options: nil, body)
     }
 
-    /// Runs a step of a strict handler with attempts, a backoff or a timeout of its own.
-    /// - Throws: `StepFailed` after the last attempt; `invalid_argument` without strict, or inside another step.
+    /// Runs a step with attempts, a backoff or a timeout of its own.
+    /// - Throws: `StepFailed` after the last attempt; `invalid_argument` inside another step.
     @discardableResult
     public func step<Value: Codable>(
         _ name: String, options: JobboardWorker.StepOptions, _ body: () async throws -> Value
@@ -88,16 +86,14 @@ extension JobboardWorker.Context {
     }
 
     /// What a request throws if a recorded result doesn't fit its type.
-    func misfit(_ error: JobboardError) -> any Error {
-        guard isStrict else { return error }
-        return steps.halt(.hold(error.message))
-    }
+    func misfit(_ error: JobboardError) -> any Error { steps.halt(.hold(error.message)) }
 
     /// Logs a rejection, since a handler that catches all errors would otherwise skip work unnoticed.
     func request<Value>(_ name: String, _ step: () async throws -> Value) async throws -> Value {
         do {
             return try await step()
-        } catch let reject as JobboardWorker.Reject {
+        } catch var reject as JobboardWorker.Reject {
+            if reject.source == .handler { reject.source = .request }
             logger.warning("step rejected", metadata: ["jobboard.step": "\(name)", "jobboard.reason": "\(reject)"])
             throw reject
         } catch is StepStore.Halted {

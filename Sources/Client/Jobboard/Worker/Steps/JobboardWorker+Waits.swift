@@ -7,7 +7,7 @@ extension JobboardWorker.Context {
     ///
     /// In a loop, the further steps of one name are `NAME#2`, `NAME#3` and so on. A negative duration counts as 0.
     /// - Throws: `Suspend` until the time is over; `Reject` inside another step, if the job has no space, or if the name is
-    ///   invalid or used by another step; `JobboardError` with `unsupported` before format 4; `CancellationError`.
+    ///   invalid or used by another step; `CancellationError`.
     public func sleep(_ name: String, for duration: Duration) async throws {
         _ = try await settle(NewStep(name, .sleep(.after(duration))))
     }
@@ -26,11 +26,11 @@ extension JobboardWorker.Context {
     /// In a loop, the further steps of one name are `NAME#2`, `NAME#3` and so on, and each takes the next signal.
     /// - Parameter signal: the signal's name; nil for `name`.
     /// - Throws: `SignalTimedOut`; `JobboardError` with `invalid_argument` if the value can't be decoded, and the signal is taken
-    ///   all the same, so catch it and wait again, or a strict job is held; the errors of `sleep`.
+    ///   all the same, so catch it and wait again, or the job is held; the errors of `sleep`.
     public func waitFor<Value: Decodable>(
         _ name: String, as type: Value.Type, signal: String? = nil, timeout: Duration? = nil
     ) async throws -> Value {
-        try await receive(name, signal ?? name, timeout.map { StepDeadline.after($0) }).value(as: type, isStrict: isStrict)
+        try await receive(name, signal ?? name, timeout.map { StepDeadline.after($0) }).received(as: type)
     }
 
     /// Waits for a signal and ignores its value; see the other `waitFor`.
@@ -42,7 +42,7 @@ extension JobboardWorker.Context {
     public func waitFor<Value: Decodable>(
         _ name: String, as type: Value.Type, signal: String? = nil, until time: JobTimestamp
     ) async throws -> Value {
-        try await receive(name, signal ?? name, StepDeadline.at(time)).value(as: type, isStrict: isStrict)
+        try await receive(name, signal ?? name, StepDeadline.at(time)).received(as: type)
     }
 
     /// Waits for a signal until a time at most, and ignores its value.
@@ -68,7 +68,7 @@ extension JobboardWorker.Context {
     }
 
     /// Calls several children at once, as the steps `NAME[0]`, `NAME[1]` and so on, and waits until all have ended; see `call`.
-    /// In format 5, a later run may list them in another order, since each is recognised by its name and details.
+    /// A later run may list them in another order, since each is recognised by its name and details.
     /// - Returns: their results, in the same order.
     /// - Throws: `ChildFailed` for the first of them that was trashed.
     public func callAll<Output: Decodable>(
@@ -124,9 +124,9 @@ extension JobboardWorker.Context {
 }
 
 extension JobStep {
-    /// A sender may have got a signal's type wrong, so even a strict handler can catch that.
-    func value<Value: Decodable>(as type: Value.Type, isStrict: Bool) throws(JobboardError) -> Value {
-        try StrictFault.marking(isStrict) { () throws(JobboardError) -> Value in try value(as: type) }
+    /// A sender may have got a signal's type wrong, so the handler can catch that.
+    func received<Value: Decodable>(as type: Value.Type) throws(JobboardError) -> Value {
+        try HandlerFault.markingMisfit { () throws(JobboardError) -> Value in try value(as: type) }
     }
 }
 

@@ -1,7 +1,7 @@
 import BoardRules
 import NIOConcurrencyHelpers
 
-/// Runs the function of a strict step until it has an outcome to record.
+/// Runs the function of a step until it has an outcome to record.
 extension StepStore {
     /// Thrown by a request that can't go on in this run. `Context.request` catches it, so no handler sees it.
     struct Halted: Error {}
@@ -10,30 +10,25 @@ extension StepStore {
 
     /// - Throws: the recorded error as `StepFailed`; `Halted`, `Suspend`, `CancellationError`; `Reject` if nothing can be stored.
     func attempt<Value>(
-        _ name: String, options: JobboardWorker.StepOptions, in branch: Branches.ID, body: () async throws -> Value,
+        _ name: String, options: JobboardWorker.StepOptions, body: () async throws -> Value,
         encode: (Value) throws -> [UInt8]
     ) async throws -> [UInt8] {
-        try ask { _ in try Replay.check(name, "a step's name") }
-        try ask { try $0.space.reserve(count: 1, bytes: StepSpace.bytes(ofMark: name), for: name) }
+        try reserveSpace(for: name)
         while true {
             do {
                 if let backoff = withReplay({ $0.backoff(of: name) }) { try await pause(for: .wait(backoff)) }
                 try await passBorder(before: name)
             } catch {
-                withReplay { _ = $0.raised(in: name, keepsError: false, isAboutRun: true, hasMark: true) }
+                withReplay { $0.giveUp(step: name) }
                 throw error
             }
-            if let json = try await runOnce(name, options: options, in: branch, body: body, encode: encode) { return json }
+            if let json = try await runOnce(name, options: options, body: body, encode: encode) { return json }
         }
     }
 
     private func passBorder(before name: String) async throws {
-        var asked: Int?
-        // For as long as other tasks get on with the replay.
-        while let count = withReplay({ $0.mayReplayCancellation ? $0.names.count : nil }), count != asked {
-            asked = count
-            try await waitForBranches(isFinal: true)
-        }
+        try await waitForReplay { $0.mayReplayCancellation }
+        try await checkUnasked(before: [name])
         try Task.checkCancellation()
         try haltIfEnding()
         let handled = withReplay { $0.beginAttempt(of: name) }
@@ -51,7 +46,7 @@ extension StepStore {
         if let error = state.withLockedValue({ $0.lossOfClaim }) { throw halt(.failure(error)) }
         // No other worker could go on with a job that runs at most once.
         if !loop.options.atMostOnce, loop.isStopping.withLockedValue({ $0 }) { throw halt(.stop) }
-        if withReplay({ $0.strict?.ending != nil }) { throw Halted() }
+        if withReplay({ $0.ending != nil }) { throw Halted() }
     }
 
     func halt(_ ending: Replay.Ending) -> Halted {
@@ -61,11 +56,11 @@ extension StepStore {
 
     /// Nil after an attempt that has failed, and is not the last.
     private func runOnce<Value>(
-        _ name: String, options: JobboardWorker.StepOptions, in branch: Branches.ID, body: () async throws -> Value,
+        _ name: String, options: JobboardWorker.StepOptions, body: () async throws -> Value,
         encode: (Value) throws -> [UInt8]
     ) async throws -> [UInt8]? {
-        withReplay { $0.beginWork(in: branch) }
-        defer { withReplay { $0.endWork(in: branch) } }
+        withReplay { $0.beginWork() }
+        defer { withReplay { $0.endWork() } }
         watch()
         let start = loop.clock.now
         var outcome: Result<Value, any Error> = .failure(CancellationError())
@@ -85,10 +80,10 @@ extension StepStore {
             return try await storeOutcome(name, length) { .value(try encode(value)) }
         case .failure(let error):
             if let interruption = interruption(by: error) {
-                withReplay { _ = $0.raised(in: name, keepsError: false, isAboutRun: true, hasMark: true) }
+                withReplay { $0.giveUp(step: name) }
                 throw interruption
             }
-            var failure = JobboardWorker.StepFailed(keeping: error, of: name, isStrict: true)
+            var failure = JobboardWorker.StepFailed(keeping: error, of: name)
             if let timeout, error is CancellationError { failure = .init(exceeding: timeout, in: name) }
             if try await recordAttempt(failure, of: error, length, options) { return nil }
             _ = try await storeOutcome(name, length) { .error(try failure.json()) }
@@ -100,9 +95,9 @@ extension StepStore {
     private func interruption(by error: any Error) -> (any Error)? {
         if Task.isCancelled { return CancellationError() }
         if error is JobboardWorker.CannotRun { return halt(.failure(error)) }
-        if let reason = StrictFault.reason(ofMisfit: error) { return halt(.hold(reason)) }
+        if let reason = HandlerFault.misfit.reason(of: error) ?? mistake(error) { return halt(.hold(reason)) }
         // From a step inside this one.
-        return error is JobboardWorker.Suspend && withReplay({ $0.strict?.ending != nil }) ? Halted() : nil
+        return error is JobboardWorker.Suspend && withReplay({ $0.ending != nil }) ? Halted() : nil
     }
 
     /// Returns false if the attempt was the last.
@@ -134,7 +129,7 @@ extension StepStore {
     private func storeOutcome(_ name: String, _ length: UInt32, _ action: () throws -> NewStep.Action) async throws -> [UInt8] {
         var made: NewStep?
         do {
-            return try await store(name, isRecorded: true) {
+            return try await store(name) {
                 var step = NewStep(name, try action())
                 step.runMilliseconds = length
                 made = step

@@ -17,16 +17,17 @@ extension StepStore {
         case .suspend(let plan): .suspend(plan)
         case .continueWith(let details, let unread): .continueWith(details: details, unread: unread)
         case .ending(.hold(let reason)): .held(reason)
+        case .ending(.reject(let reason)): .trash(reason)
         case .ending(.stop): .unstarted(delay: nil)
         case .ending(.failure(let error)): JobLoop.report(of: error)
         case nil: nil
         }
     }
 
-    func noteCancellation() { withReplay { $0.strict?.hasCancelledRequest = true } }
+    func noteCancellation() { withReplay { $0.progress.hasCancelledRequest = true } }
 
-    /// Whether the handler may have taken the cancellation of its strict run for the outcome of a step.
-    var isCutShort: Bool { Task.isCancelled && withReplay { $0.strict?.hasCancelledRequest == true } }
+    /// Whether the handler may have taken the cancellation of its run for the outcome of a step.
+    var isCutShort: Bool { Task.isCancelled && withReplay { $0.progress.hasCancelledRequest } }
 
     /// The job as the backoff must see it: a new step has overcome the failures so far.
     var jobWithProgress: Job {
@@ -36,52 +37,38 @@ extension StepStore {
         return changed
     }
 
-    /// For a run that is about to consume its job. In format 5, the answer to that tells what was left in the inbox.
+    /// For a run that is about to consume its job. The answer to that tells what was left in the inbox.
     func warnOfLostSignals() async {
-        let countsInbox = !job.ownerSeesRaces && !job.signals.isEmpty
-        let abandoned = loop.configuration.runsScripts || job.workflow == nil && !hasSteps ? [] : withReplay { $0.unreadWaits }
-        guard countsInbox || !abandoned.isEmpty else { return }
+        let abandoned = loop.configuration.runsScripts ? [] : withReplay { $0.unreadWaits }
+        guard !abandoned.isEmpty else { return }
         await readNews()
         withReplay { $0.warnOfSignals(takenBy: abandoned) }
-        if countsInbox { loop.warn(ofLostSignals: withReplay { $0.news.inbox.count }, job) }
     }
 
-    /// For a run that ends with this error; nil for a failure in its verdict.
-    func fail(with error: (any Error)?) async {
-        await report(unhandled: unhandled(by: error))
-        guard !Task.isCancelled, !(error is JobboardWorker.CannotRun) else { return }
-        let isTrashed = error is JobboardWorker.Reject || error is any StepError || jobWithProgress.isInLastAttempt
-        if isTrashed, let child = withReplay({ $0.childThatStaysFailed }) {
-            warn(
-                "a plain restore won't call the failed child '\(child)' again, since the job has waited or called since; "
-                    + "to repeat it, run: \(JobboardWorker.Reject.command(restoring: job.id, on: job.board, from: child))")
-        } else if !isTrashed, job.failures + 1 >= job.maxFailures ?? .max {
-            // A handler may have taken this for its last attempt, and undone the job's work.
-            warn(
-                "this was not the last attempt after all, since a default maxFailures counts from the last new step; "
-                    + "to count all failures, post the job with its own maxFailures")
-        }
+    /// The handler has ended with this error. Holds the job if it has steps that other code could go on from.
+    func holdIfMendable(_ error: any Error) {
+        if let reason = mistake(error) { return withReplay { $0.end(with: .hold(reason)) } }
+        let isChosen = error is JobboardWorker.Retry || (error as? JobboardWorker.Reject)?.source == .handler
+        guard !isChosen, !(error is JobboardWorker.CannotRun), !Task.isCancelled else { return }
+        withReplay { if $0.unrecorded != nil { $0.holdIfStepHasFailed(error: "\(error)") } }
     }
 
-    /// The steps that a run has not got over if it ends with this error; nil for a failure in its verdict.
-    private func unhandled(by error: (any Error)?) -> [String] {
-        let (thrown, stepErrors) = withReplay { ($0.thrown, Array($0.gate.failures.values)) }
-        if isStrict { return thrown.failures(behind: (error as? any StepError).map { [$0.step] } ?? []) }
-        if let error, !thrown.groups.isEmpty {
-            let causes = (error as? any StepError).map { [$0] } ?? guesses.causes((any StepError).self, of: error)
-            let failed = thrown.failures(behind: causes.map(\.step))
-            if !failed.isEmpty { return failed }
-        }
-        guard !thrown.children.isEmpty, !Task.isCancelled, !(error is JobboardWorker.CannotRun) else { return [] }
-        if let error, guesses.isThrownByStep(error, stepErrors: stepErrors) { return [] }
-        // The handler has given up, and its last steps may only have reported a child's failure.
-        return thrown.children.map(\.name)
+    /// Why an error holds the job, if it is the refusal of a post or of a step's name.
+    func mistake(_ error: any Error) -> String? {
+        guard withReplay({ $0.hasSteps }) else { return nil }
+        if let reject = error as? JobboardWorker.Reject, reject.source == .invalidName { return reject.reason }
+        return HandlerFault.writeOutsideStep.reason(of: error)
+    }
+
+    /// For a run that ends with this error.
+    func fail(with error: any Error) async {
+        guard let error = error as? any StepError else { return }
+        await report(unhandled: withReplay { $0.thrown.failures(behind: [error.step]) })
     }
 
     /// Tells the cluster that the run fails for these steps, so that a restore gives them another chance.
     func report(unhandled steps: [String]) async {
-        guard job.ownerSeesRaces, !steps.isEmpty else { return }
-        withReplay { $0.thrown.hasUnhandled = true }
+        guard !steps.isEmpty else { return }
         var request = loop.request([], of: job)
         request.unhandled = Array(steps.prefix(Replay.limits.stepsAtOnce))
         _ = try? await loop.persist { [request] in await loop.attempt(.record(request)) }
@@ -89,7 +76,7 @@ extension StepStore {
 
     /// For work that is done, and whose record has failed. It counts only if the job was trashed while this run had it.
     func recordLate(_ step: NewStep) async {
-        guard job.ownerSeesRaces, let refusal = await loop.windUp(job, with: [step], hasEnded: false) else { return }
+        guard let refusal = await loop.windUp(job, with: [step], hasEnded: false) else { return }
         if refusal.isRetriable {
             state.withLockedValue { $0.late.append(step) }
         } else if refusal.code == .tooLarge, step.action != .unstored {
@@ -101,7 +88,6 @@ extension StepStore {
     /// `onTrash` of the job or of its callers.
     /// - Parameter result: what the handler has returned all the same.
     func reportEnd(result: [UInt8]? = nil) async {
-        guard job.ownerSeesRaces, job.ownerKnowsAttempts || job.onTrash != nil || job.calledBy != nil || hasSteps else { return }
         let end = loop.clock.now + .milliseconds(Replay.limits.windUpMilliseconds)
         await withTaskGroup(of: Void.self) { group in
             // Tasks that the handler has left behind may be in the middle of a step.
@@ -112,7 +98,7 @@ extension StepStore {
         }
         guard withReplay({ $0.gate.running == 0 }) else { return }
         for step in state.withLockedValue({ $0.late }) { await send(before: end, [step], hasEnded: false) }
-        let isWanted = isStrict && job.calledBy != nil && result?.count ?? 0 <= Replay.limits.jsonBytes
+        let isWanted = job.calledBy != nil && result?.count ?? 0 <= Replay.limits.jsonBytes
         await send(before: end, [], hasEnded: true, result: isWanted ? result : nil)
     }
 
@@ -121,17 +107,9 @@ extension StepStore {
             loop.clock.now < end ? await loop.windUp(job, with: steps, hasEnded: hasEnded, result: result) : nil
         }
     }
-
-    private var hasSteps: Bool { withReplay { $0.hasSteps } }
 }
 
 extension JobboardWorker.Context {
-    /// Whether this run follows the rules of strict apps.
-    public var isStrict: Bool { steps.isStrict }
-
-    /// For a handler that records its steps in another way.
-    package func noteSteps() { steps.withReplay { $0.progress.hasBegun = true } }
-
-    /// For such a handler, before it fails with the errors of these steps.
+    /// For a handler that records its steps in another way, before it fails with the errors of these steps.
     package func report(unhandled names: [String]) async { await steps.report(unhandled: names) }
 }

@@ -11,16 +11,37 @@ extension StepStore {
     }
 
     func leave() {
-        if isStrict, loop.options.timeout != nil { state.withLockedValue { [now = loop.clock.now] in $0.startOfStretch = now } }
+        if loop.options.timeout != nil { state.withLockedValue { [now = loop.clock.now] in $0.startOfStretch = now } }
         changeGate { $0.leave() }
     }
 
-    /// Gives other tasks time to reach their next requests, since Swift can't tell whether there are any. A strict run has fixed
-    /// times for that.
+    /// Gives other tasks time to reach their next requests, since Swift can't tell whether there are any.
     /// - Parameter isFinal: more is at stake than a suspension that comes too early.
     func waitForBranches(isFinal: Bool) async throws {
-        guard isStrict else { return try await guesses.waitForBranches(isFinal: isFinal) }
         try await Task.sleep(for: .milliseconds(isFinal ? 250 : 20))
+    }
+
+    /// Waits while the condition holds, for as long as other tasks get on with the replay.
+    func waitForReplay(while isWaiting: (Replay) -> Bool) async throws {
+        var asked: Int?
+        while let count = withReplay({ isWaiting($0) ? $0.names.count : nil }), count != asked {
+            asked = count
+            try await waitForBranches(isFinal: true)
+        }
+    }
+
+    /// Holds a job with `UnrecordedErrors` before it begins these steps, unless other tasks ask for its later ones.
+    func checkUnasked(before new: [String]) async throws {
+        let origin = origin
+        try await waitForReplay { $0.unaskedStep(before: new, from: origin) != nil }
+        try ask { try $0.checkUnasked(before: new, from: origin) }
+    }
+
+    /// Gives other tasks time to ask first, and keeps the run from unwinding meanwhile.
+    func yieldToBranches() async throws {
+        try enter()
+        defer { leave() }
+        try await waitForBranches(isFinal: true)
     }
 
     /// Halts a running request. Returns when its wait is released, and throws once the other requests have ended.
@@ -34,7 +55,7 @@ extension StepStore {
             if !isReleased {
                 // Tasks that were started together with this one get a chance to begin.
                 for _ in 0..<4 { await Task.yield() }
-                if withReplay({ !$0.gate.isUnwinding && $0.strict?.ending == nil && $0.mayHaveBranches }) {
+                if withReplay({ !$0.gate.isUnwinding && $0.ending == nil }) {
                     try? await waitForBranches(isFinal: withReplay { $0.skippedWait != nil })
                 }
             }

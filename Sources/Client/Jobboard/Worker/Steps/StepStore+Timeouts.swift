@@ -1,6 +1,6 @@
 import NIOConcurrencyHelpers
 
-/// The time limits of a strict run: one for each step, and one for each stretch of code between steps.
+/// The time limits of a run: one for each step, and one for each stretch of code between steps.
 extension StepStore {
     /// Lends a closure to a child task. The parent doesn't touch it until that has ended.
     private final class Loan: @unchecked Sendable {
@@ -46,7 +46,7 @@ extension StepStore {
                 guard await self.sleep(until: end + Self.grace) else { return }
                 let reason = "step '\(name)' still runs a minute after its timeout of \(timeout)"
                 _ = self.halt(.hold(reason))
-                self.overdue?.continuation.yield(reason)
+                self.overdue.continuation.yield(reason)
             }
             await group.waitForAll()
             waiting.cancel()

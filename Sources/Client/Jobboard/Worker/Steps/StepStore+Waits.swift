@@ -5,16 +5,7 @@ import NIOConcurrencyHelpers
 /// settled, and otherwise unwinds the handler.
 extension StepStore {
     func settle(_ wait: NewStep) async throws -> Replay.WaitOutcome {
-        let origin = origin
-        // Under one lock, or another branch could take a step in between, and make the next one look renamed.
-        let prompt = try ask { $0.shouldYield(before: wait, in: origin.branch) ? nil : try $0.request(wait, from: origin) }
-        if let prompt { return try await settle(request: prompt) }
-        do {
-            try enter()
-            defer { leave() }
-            try await guesses.waitForBranches(isFinal: true)
-        }
-        return try await settle(request: try ask { try $0.request(wait, from: origin) })
+        try await settle(matching: { try $0.request(wait, from: $1, hasWaited: $2) })
     }
 
     func settle(calls: [NewStep], list: String?, on board: String) async throws -> Replay.WaitOutcome {
@@ -22,20 +13,30 @@ extension StepStore {
     }
 
     func settle(race name: String, of waits: [NewStep], on board: String) async throws -> Replay.WaitOutcome {
-        try await settle(request: try ask { [origin] in try $0.request(race: name, of: waits, on: board, from: origin) })
+        try await settle(matching: { try $0.request(race: name, of: waits, on: board, from: $1, hasWaited: $2) })
+    }
+
+    private func settle(
+        matching match: (inout Replay, Replay.Origin, _ hasWaited: Bool) throws -> Replay.WaitRequest?
+    ) async throws -> Replay.WaitOutcome {
+        let origin = origin
+        var hasWaited = false
+        while true {
+            if let request = try ask({ try match(&$0, origin, hasWaited) }) { return try await settle(request: request) }
+            try await yieldToBranches()
+            hasWaited = true
+        }
     }
 
     private func settle(request: Replay.WaitRequest) async throws -> Replay.WaitOutcome {
         try enter()
         defer { leave() }
-        let checkpoint = checkpoints.envelope
-        let wait = try ask { try $0.begin(request, checkpoint: checkpoint) }
+        let wait = try ask { try $0.begin(request) }
         var hasHalted = false
         do {
             if try await !isSettledAtOnce(wait) {
                 hasHalted = true
                 try await pause(for: .wait(wait))
-                withReplay { $0.branches.note(waking: request.branch) }
             }
         } catch let error as CancellationError {
             withReplay { $0.cancelled(request, haltedFor: hasHalted ? wait : nil) }
@@ -46,10 +47,10 @@ extension StepStore {
 
     private func isSettledAtOnce(_ wait: SuspensionPlan.Wait) async throws -> Bool {
         if withReplay({ $0.isSettled(wait) }) { return true }
-        if let first = wait.new.first { try await requireRecords(for: first.name) }
-        if isStrict, !wait.new.isEmpty {
+        if !wait.new.isEmpty {
+            try await checkUnasked(before: wait.new.map(\.name))
             if let error = state.withLockedValue({ $0.lossOfClaim }) { throw halt(.failure(error)) }
-            if withReplay({ $0.strict?.ending != nil }) { throw Halted() }
+            if withReplay({ $0.ending != nil }) { throw Halted() }
         }
         guard try ask({ try $0.admit(wait) }), !loop.isChecking else { return false }
         await record([wait])

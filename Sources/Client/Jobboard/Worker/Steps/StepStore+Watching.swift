@@ -15,7 +15,7 @@ extension StepStore {
     /// Looks at the pending waits soon, if a step is working.
     func watch() {
         let watcher = state.withLockedValue { (state: inout State) -> Watcher? in
-            guard !state.replay.working.isEmpty, !state.replay.gate.halts.isEmpty else { return nil }
+            guard state.replay.gate.working > 0, !state.replay.gate.halts.isEmpty else { return nil }
             if state.watcher == nil {
                 let (stream, nudges) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
                 state.watcher = Watcher(task: Task { await self.poll(at: stream, nudges) }, nudges: nudges)
@@ -86,25 +86,13 @@ extension StepStore {
 
     /// Finds out which steps are settled by now. If that fails, they seem pending, and the job wakes at once.
     func readNews() async {
-        if job.ownerSeesRaces, let board = loop.board as? any RacingJobBoard {
-            while true {
-                let order = UInt64(withReplay { $0.news.lastOrder })
-                let page = try? await board.stepsPage(
-                    of: job.id, settledAfter: order, limit: 1000, board: job.board, timeout: nil)
-                guard let page, !page.steps.isEmpty, await mayBelieve(page.steps) else { return }
-                withReplay { $0.learn(page.steps, from: nil) }
-                if page.next == nil { return }
-            }
-        }
-        var start = 0
         while true {
-            let range = withReplay { $0.news.range(from: start, claimed: $0.claim.steps) }
+            let order = UInt64(withReplay { $0.news.lastOrder })
             let page = try? await loop.board.stepsPage(
-                of: job.id, from: range.lowerBound, limit: min(range.count, 1000), board: job.board, timeout: nil)
+                of: job.id, settledAfter: order, limit: 1000, board: job.board, timeout: nil)
             guard let page, !page.steps.isEmpty, await mayBelieve(page.steps) else { return }
-            withReplay { $0.learn(page.steps, from: range.lowerBound) }
-            guard let next = page.next else { return }
-            start = next
+            withReplay { $0.learn(page.steps) }
+            if page.next == nil { return }
         }
     }
 

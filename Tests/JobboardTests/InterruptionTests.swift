@@ -2,13 +2,13 @@ import Jobboard
 import JobboardTesting
 import Testing
 
-/// Strict steps that are cancelled, or tried again beside others.
-@Suite(.timeLimit(.minutes(5))) struct StrictInterruptionTests {
+/// Steps that are cancelled, or tried again beside others.
+@Suite(.timeLimit(.minutes(5))) struct InterruptionTests {
     private typealias Context = JobboardWorker.Context
-    private typealias Boom = StrictBench.Boom
+    private typealias Boom = TimelineBench.Boom
 
-    private let bench = StrictBench()
-    private let hour = StrictBench.hour
+    private let bench = TimelineBench()
+    private let hour = TimelineBench.hour
     private var board: InMemoryJobBoard { bench.board }
     private var notes: Notes { bench.notes }
 
@@ -51,7 +51,7 @@ import Testing
     }
 
     @Test func `an attempt in the same run gets the outcomes of the steps inside the last one`() async throws {
-        let (id, gate) = (try await bench.post(), StrictBench.Gate())
+        let (id, gate) = (try await bench.post(), TimelineBench.Gate())
         let worker = bench.worker { (context: Context) in
             async let slow: Void = context.step("slow") { await gate.pass() }
             try await gate.reached()
@@ -73,7 +73,7 @@ import Testing
     }
 
     @Test func `a restore doesn't wait for a cancelled run that has ended without steps`() async throws {
-        let (id, gate) = (try await bench.post(hasHook: false), StrictBench.Gate())
+        let (id, gate) = (try await bench.post(hasHook: false), TimelineBench.Gate())
         let worker = bench.worker { (_: Context) in await gate.pass() }
         let running = Task { try await worker.run() }
         try await gate.reached()

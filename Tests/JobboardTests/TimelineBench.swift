@@ -1,27 +1,12 @@
+import Jobboard
 import JobboardTesting
-import Testing
 
-@testable import Jobboard
-
-/// Strict workers on an in-memory board. Each fails the test if it guesses.
-struct StrictBench: Sendable {
+/// Workers that come and go on an in-memory board, while its date advances.
+struct TimelineBench: Sendable {
     typealias Context = JobboardWorker.Context
     typealias Flow = @Sendable (Context) async throws -> Void
 
     struct Boom: Error {}
-
-    private struct FailingGuesses: Guesses {
-        var currentBranch: Int { fail(0) }
-
-        func waitForBranches(isFinal: Bool) async throws { fail(()) }
-        func causes<Cause>(_ type: Cause.Type, of error: any Error) -> [Cause] { fail([]) }
-        func isThrownByStep(_ error: any Error, stepErrors: [any Error]) -> Bool { fail(false) }
-
-        private func fail<Answer>(_ answer: Answer, guess: String = #function) -> Answer {
-            Issue.record("a strict run has asked for \(guess)")
-            return answer
-        }
-    }
 
     /// Keeps a step running, even if it is cancelled.
     actor Gate {
@@ -43,9 +28,8 @@ struct StrictBench: Sendable {
 
     /// A worker with the handlers `flow`, `child` and `undo`. The last notes the steps of the trashed job.
     func worker(timeout: Duration? = nil, child: @escaping Flow = { _ in }, _ flow: @escaping Flow) -> JobboardWorker {
-        var configuration = JobboardWorker.Configuration(strict: true)
+        var configuration = JobboardWorker.Configuration()
         configuration.lease = Self.hour * 4
-        configuration.guesses = FailingGuesses()
         let worker = JobboardWorker(board: board, name: "w", configuration: configuration, clock: board.clock)
         worker.register("flow", Int.self, options: .init(timeout: timeout)) { (_: Int, context: Context) in
             try await flow(context)

@@ -4,17 +4,17 @@ import Logging
 import ServiceLifecycle
 import Testing
 
-/// The attempts, timeouts and borders of strict steps.
-@Suite(.timeLimit(.minutes(5))) struct StrictStepTests {
+/// The attempts, timeouts and borders of steps.
+@Suite(.timeLimit(.minutes(5))) struct StepAttemptTests {
     private typealias Context = JobboardWorker.Context
-    private typealias Boom = StrictBench.Boom
+    private typealias Boom = TimelineBench.Boom
 
     private struct Declined: JobboardWorker.DetailedError {
         let details = ["code": 51]
     }
 
-    private let bench = StrictBench()
-    private let hour = StrictBench.hour
+    private let bench = TimelineBench()
+    private let hour = TimelineBench.hour
     private var board: InMemoryJobBoard { bench.board }
     private var notes: Notes { bench.notes }
 
@@ -87,7 +87,7 @@ import Testing
     }
 
     @Test func `a step's timeout cancels it, a late result counts, and a step that hangs holds the job`() async throws {
-        let (id, gate) = (try await bench.post(), StrictBench.Gate())
+        let (id, gate) = (try await bench.post(), TimelineBench.Gate())
         let worker = bench.worker(timeout: .seconds(10)) { (context: Context) in
             do {
                 try await context.step("polite", options: .init(attempts: 1)) {
@@ -114,7 +114,7 @@ import Testing
     }
 
     @Test func `the handler's timeout limits the code between steps`() async throws {
-        let (id, gate) = (try await bench.post(), StrictBench.Gate())
+        let (id, gate) = (try await bench.post(), TimelineBench.Gate())
         let worker = bench.worker(timeout: .seconds(10)) { (context: Context) in
             try await bench.work("a", context)
             await gate.pass()
@@ -147,18 +147,6 @@ import Testing
         #expect(job.state == .unclaimed && job.failures == 0 && job.steps.count == notes.all.count)
     }
 
-    @Test func `a post or a signal must be in a step`() async throws {
-        let id = try await bench.post(hasHook: false)
-        let worker = bench.worker { (context: Context) in
-            try await context.step("mail") { _ = try await board.post(NewJob("mail")) }
-            await #expect(throws: JobboardError.self) { try await board.signal(.job(id), "x") }
-            _ = try await board.post(NewJob("mail"))
-        }
-        let job = try await bench.run(id, worker)
-        #expect(job.state == .trashed && job.lastFailure?.contains("context.step") == true)
-        #expect(try await board.jobCount == 1)
-    }
-
     @Test func `tasks run beside each other, but can't wait under one name`() async throws {
         let id = try await bench.post(hasHook: false)
         let worker = bench.worker { (context: Context) in
@@ -181,7 +169,7 @@ import Testing
 
     @Test func `a child's compensation comes before its next try`() async throws {
         let id = try await bench.post()
-        let child: StrictBench.Flow = { (context: Context) in
+        let child: TimelineBench.Flow = { (context: Context) in
             try await bench.work("book", context)
             if notes.all.count == 1 { throw JobboardWorker.Reject("full") }
         }
@@ -199,7 +187,7 @@ import Testing
     }
 
     @Test func `a caller's compensation sees a child that has finished despite the cancel`() async throws {
-        let (id, gate) = (try await bench.post(), StrictBench.Gate())
+        let (id, gate) = (try await bench.post(), TimelineBench.Gate())
         let worker = bench.worker(child: { context in try await context.step("charge") { await gate.pass() } }) { context in
             try await context.call("pay", try NewJob("child", details: 1))
         }
@@ -213,33 +201,46 @@ import Testing
         #expect(notes.all == ["undo pay=done"])
     }
 
-    @Test func `strict needs format 6, and a step's options need strict`() async throws {
-        let old = WorkflowBench(isFinalized: false) { $0.strict = true }
-        let id = try await old.post { (_: Context) -> Int in 1 }
-        let waiting = try await old.working { try await old.job(id) { $0.notBefore != nil } }
-        #expect(waiting.failures == 0 && old.warnings(with: "strict needs format 6").count == 1)
-
-        let plain = WorkflowBench()
-        let other = try await plain.post { (context: Context) -> Int in try await context.step("a", options: .init()) { 1 } }
-        #expect(try await plain.finish(other).lastFailure?.contains("need strict") == true)
+    @Test(arguments: [1, 2]) func `an order is paid by card or by invoice, and never by both`(declines: Int) async throws {
+        let id = try await bench.post(maxFailures: 2)
+        let worker = bench.worker { (context: Context) in
+            do {
+                try await context.step("card") {
+                    notes.add(bench.count("declined") < declines ? "declined" : "card")
+                    if notes.all.last == "declined" { throw Boom() }
+                }
+            } catch is JobboardWorker.StepFailed {
+                try await bench.work("invoice", context)
+            }
+            try await context.sleep("delivery", for: hour)
+        }
+        #expect(try await bench.run(id, for: hour * 2, worker).state == .complete)
+        #expect(notes.all == (declines == 1 ? ["declined", "card"] : ["declined", "declined", "invoice"]))
     }
 
-    @Test func `a handler can override the worker, and one that isn't strict is told of its faults once`() async throws {
-        let plain = WorkflowBench()
-        plain.worker.register("own", Int.self, options: .init(strict: true)) { (_: Int, context: Context) in context.isStrict }
-        let own = try await plain.board.post(NewJob("own", details: 1)).job.id
-        let id = try await plain.post { (context: Context) -> Bool in
-            for round in 1...2 {
-                try? await context.step("ship \(round)") { () -> Void in throw Boom() }
-                try await context.step("refund \(round)") {}
+    @Test func `a refunded order is not shipped by a later run`() async throws {
+        let id = try await bench.post(maxFailures: 2)
+        let worker = bench.worker { (context: Context) in
+            try await bench.work("charge", context)
+            do {
+                try await context.step("ship") {
+                    guard notes.all.contains("refund") else { throw Boom() }
+                    notes.add("ship")
+                }
+            } catch is JobboardWorker.StepFailed {
+                try await bench.work("refund", context)
             }
-            _ = try await plain.board.post(NewJob("mail"))
-            try await context.sleep("nap", for: .seconds(1))
-            return context.isStrict
+            try await context.sleep("survey", for: hour)
         }
-        try await plain.board.advance(by: hour, running: plain.worker)
-        #expect(try await plain.board.job(own).result(as: Bool.self) == true)
-        #expect(try await plain.board.job(id).result(as: Bool.self) == false)
-        #expect(plain.warnings(with: "error was caught").count == 1 && plain.warnings(with: "between steps").count == 1)
+        #expect(try await bench.run(id, for: hour * 2, worker).state == .complete)
+        #expect(notes.all == ["charge", "refund"])
+    }
+
+    @Test func `a step inside another has no options`() async throws {
+        let id = try await bench.post(hasHook: false, maxFailures: 1)
+        let worker = bench.worker { (context: Context) in
+            try await context.step("outer") { try await context.step("inner", options: .init()) { notes.add("inner") } }
+        }
+        #expect(try await bench.run(id, worker).lastFailure?.contains("can't have options") == true && notes.all.isEmpty)
     }
 }

@@ -3,8 +3,8 @@ import JobboardTesting
 import Testing
 import WireFormat
 
-/// A strict job meets code that has changed.
-@Suite(.timeLimit(.minutes(5))) struct StrictDeploymentTests {
+/// A job meets code that has changed.
+@Suite(.timeLimit(.minutes(5))) struct DeploymentTests {
     private typealias Context = JobboardWorker.Context
 
     enum Change: String, CaseIterable {
@@ -16,8 +16,8 @@ import WireFormat
         case renamed = "now waits in 'answer[0]' instead"
     }
 
-    private let bench = StrictBench()
-    private let hour = StrictBench.hour
+    private let bench = TimelineBench()
+    private let hour = TimelineBench.hour
     private var board: InMemoryJobBoard { bench.board }
 
     /// The old code, if there is no change. It catches all errors around the parts that change.
@@ -29,7 +29,7 @@ import WireFormat
                 case .type: try await context.step("charge") { "paid" }
                 default: try await context.step("charge") { 5 }
                 }
-                let children = try StrictBench.children(1...(change == .list ? 3 : 2))
+                let children = try TimelineBench.children(1...(change == .list ? 3 : 2))
                 if change == .childType { _ = try await context.callAll("pack", children, as: String.self) }
                 try await context.callAll("pack", children)
                 let waits: [JobboardWorker.Wait] = [.signal("yes")] + (change == .race ? [.signal("cancel")] : [])
@@ -98,15 +98,15 @@ import WireFormat
         try await board.signal(.job(id), "count", value: "many")
         let worker = bench.worker { (context: Context) in _ = try await context.waitFor("count", as: Int.self) }
         #expect(try await bench.run(id, worker).hold?.reason.contains("the value of step 'count'") == true)
-        let changed = JobboardWorker(board: board, name: "w", configuration: .init(strict: true))
+        let changed = JobboardWorker(board: board, name: "w")
         changed.register("flow", String.self) { (_: String, _: Context) in }
         #expect(try await changed.check().first?.reason.contains("the details of job") == true)
     }
 
     @Test func `a fan-out that an older run has called in part is no misfit`() async throws {
         let id = try await bench.post()
-        let worker = bench.worker { (context: Context) in try await context.callAll("all", try StrictBench.children(1...3)) }
-        let first = NewStep("all[0]", calling: try StrictBench.children(1...1)[0], isDetached: false)
+        let worker = bench.worker { (context: Context) in try await context.callAll("all", try TimelineBench.children(1...3)) }
+        let first = NewStep("all[0]", calling: try TimelineBench.children(1...1)[0], isDetached: false)
         _ = try await board.claim(id, worker: "v")
         try await board.record([first], of: id, worker: "v")
         try await board.abandon(id, worker: "v")
@@ -117,7 +117,7 @@ import WireFormat
         try await board.flowControl().setPolicy(GroupPolicy(maxJobs: 2), for: "small")
         let id = try await bench.post()
         let worker = bench.worker { (context: Context) in
-            var children = try StrictBench.children(1...5)
+            var children = try TimelineBench.children(1...5)
             for index in children.indices { children[index].group = "small" }
             try await context.callAll("all", children)
         }
@@ -127,7 +127,7 @@ import WireFormat
     @Test func `a race that the job has passed keeps its winner, also in a loop`() async throws {
         let id = try await bench.post()
         func deploy(_ signals: [String]) -> JobboardWorker {
-            let worker = JobboardWorker(board: board, name: "w", configuration: .init(strict: true))
+            let worker = JobboardWorker(board: board, name: "w")
             worker.register("flow", Int.self) { (_: Int, context: Context) -> [String] in
                 var winners: [String] = []
                 for round in 1...2 {
@@ -146,7 +146,7 @@ import WireFormat
     }
 
     @Test func `a fan-out is no misfit if only its earlier parts are passed`() async throws {
-        let (id, children) = (try await bench.post(), try StrictBench.children(1...3))
+        let (id, children) = (try await bench.post(), try TimelineBench.children(1...3))
         let others = JobboardWorker(board: board, name: "c")
         others.register("child", Int.self) { (_: Int, _: Context) in }
         _ = try await board.claim(id, worker: "v")
@@ -164,7 +164,7 @@ import WireFormat
         let worker = bench.worker { (context: Context) in
             try await context.callAll("x", [])
             try await bench.work("x", context)
-            try await context.callAll("y", try StrictBench.children(1...2))
+            try await context.callAll("y", try TimelineBench.children(1...2))
             try await context.callAll("y", [])
         }
         #expect(try await bench.run(id, worker).state == .complete)
@@ -179,21 +179,6 @@ import WireFormat
         }
         let job = try await bench.run(id, worker)
         #expect(job.hold != nil && job.steps.map(\.name) == ["reply[0]"] && bench.notes.all.isEmpty)
-    }
-
-    @Test func `without strict, a passed race that has lost its winner's place rejects the job`() async throws {
-        let id = try await bench.post(hasHook: false)
-        func deploy(_ lengths: [Duration]) -> JobboardWorker {
-            let worker = JobboardWorker(board: board, name: "w")
-            worker.register("flow", Int.self) { (_: Int, context: Context) in
-                _ = try await context.first("reply", lengths.map { .sleep(for: $0) })
-                try await context.sleep("rest", for: hour)
-            }
-            return worker
-        }
-        try await bench.run(id, for: .seconds(2), deploy([hour, .seconds(1)]))
-        let job = try await bench.run(id, for: hour, deploy([hour]))
-        #expect(job.state == .trashed && job.lastFailure?.contains("now has only 1 waits") == true, "\(job)")
     }
 
     @Test func `claims survive an advance`() async throws {
