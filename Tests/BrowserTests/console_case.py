@@ -50,14 +50,14 @@ class ConsoleCase(BrowserCase):
             "getSelection().selectAllChildren(arguments[0]); return getSelection().toString()",
             self.find(f"{place} .command", "--nodes=").find_element(By.TAG_NAME, "code"))
 
-    def paste(self, command):
-        """Runs a command in bash, in the locale that understands least, and returns its output."""
+    def paste(self, command, shell="bash"):
+        """Runs a command in a shell, in the locale that understands least, and returns its output."""
         with_program = Path(self.cluster.folder, "jobboard")
         if not with_program.exists():
             with_program.symlink_to(Path(PROGRAM).resolve())
         environment = {"PATH": f"{with_program.parent}:{os.environ['PATH']}", "LC_ALL": "C"}
         done = subprocess.run(
-            ["bash"], input=command, env=environment, cwd=with_program.parent, capture_output=True, encoding="utf-8", timeout=60)
+            [shell], input=command, env=environment, cwd=with_program.parent, capture_output=True, encoding="utf-8", timeout=60)
         self.assertEqual(done.returncode, 0, f"{command}\n{done.stderr}")
         return done.stdout
 

@@ -42,7 +42,7 @@ class TextTests(ConsoleCase):
         self.press("main button", "Pause")
         self.fill("Only jobs named", name)
         self.fill("Reason", "-1\tday")
-        self.paste(self.offered())
+        self.paste(self.offered(), "sh")
         [pause] = self.cluster.get("v1/boards/shell")["pauses"]
         self.assertEqual((pause["name"], pause["reason"]), (name, "-1\tday"))
         self.press("dialog button", "Cancel")

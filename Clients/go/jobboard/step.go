@@ -218,7 +218,11 @@ func (f *workflow) record(ctx context.Context, name string, outcome stepOutcome,
 // restoreCommand is needed since a plain restore keeps the step, so that its work is not repeated by accident.
 func restoreCommand(job *JobInfo, step string) string {
 	quoted := "'" + strings.ReplaceAll(step, "'", `'\''`) + "'"
-	return fmt.Sprintf("jobboard restore %s --board %s --from-step=%s", job.UUID, job.Board, quoted)
+	board := " " + job.Board
+	if strings.HasPrefix(job.Board, "-") {
+		board = "=" + job.Board
+	}
+	return fmt.Sprintf("jobboard restore %s --board%s --from-step=%s", job.UUID, board, quoted)
 }
 
 // awaitSteps lets no further step start, and waits for the open ones, which the next run would do a second time.

@@ -18,7 +18,7 @@ package enum ServiceManager {
         let file = socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue), 0)
         guard file >= 0 else { return }
         defer { close(file) }
-        let message = Array(assignments.joined(separator: "\n").utf8)
+        let message = Array(assignments.map(Console.printable).joined(separator: "\n").utf8)
         let length = socklen_t(MemoryLayout<sa_family_t>.size + path.count)
         withUnsafePointer(to: address) {
             $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { _ = sendto(file, message, message.count, 0, $0, length) }

@@ -169,7 +169,8 @@ class History:
     def restore_command(self, name: str) -> str:
         """The command that repeats this step and all later ones."""
         option = shlex.quote(f"--from-step={name}") if name.startswith("-") else f"--from-step {shlex.quote(name)}"
-        return f"jobboard restore {self.job.uuid} --board {self.job.board} {option}"
+        joint = "=" if self.job.board.startswith("-") else " "
+        return f"jobboard restore {self.job.uuid} --board{joint}{self.job.board} {option}"
 
     def note_result(self, new: NewStep, state: str) -> None:
         """The cluster has recorded this result. As there, the first one of a name stays."""

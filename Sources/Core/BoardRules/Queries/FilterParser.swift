@@ -23,9 +23,9 @@ extension JobFilter {
     }
 }
 
-/// Reads the conditions of a filter one after another.
+/// Reads the conditions of a filter one after another. It goes by scalars, so that a combining mark hides no quote or blank.
 struct FilterParser {
-    private let text: [Character]
+    private let text: [Unicode.Scalar]
     /// The maximum length of a value, in bytes.
     private let longestValue: Int
     private var offset = 0
@@ -33,16 +33,14 @@ struct FilterParser {
     private var start = 0
 
     init(_ text: String, longestValue: Int) {
-        self.text = Array(text)
+        self.text = Array(text.unicodeScalars)
         self.longestValue = longestValue
     }
 
-    static func isBlank(_ character: Character) -> Bool {
-        character == " " || character == "\t" || character == "\n" || character == "\r" || character == "\r\n"
-    }
+    static func isBlank(_ scalar: Unicode.Scalar) -> Bool { " \t\n\r".unicodeScalars.contains(scalar) }
 
     /// Whether operators consist of this character. A value that begins with one must be quoted.
-    static func isOperator(_ character: Character) -> Bool { "=^<>~!".contains(character) }
+    static func isOperator(_ scalar: Unicode.Scalar) -> Bool { "=^<>~!".unicodeScalars.contains(scalar) }
 
     /// The next condition; nil at the end.
     mutating func next() throws(JobboardError) -> JobFilter.Term? {
@@ -51,7 +49,9 @@ struct FilterParser {
         guard offset < text.count else { return nil }
         let written = take { !Self.isBlank($0) && !Self.isOperator($0) && $0 != "\"" }
         let name = written.lowercased()
-        if name == "details" || name.hasPrefix("details.") { return .details(try details(String(written.dropFirst(7)))) }
+        if name == "details" || name.utf8.starts(with: "details.".utf8) {
+            return .details(try details(String(written.unicodeScalars.dropFirst(7))))
+        }
         let symbol = name + take(while: Self.isOperator)
         if let term = try exactTerm(symbol) { return term }
         guard let field = JobFilter.Field.allCases.first(where: { $0.symbol == symbol }) else {
@@ -69,8 +69,8 @@ struct FilterParser {
         let wanted = try checked(value())
         guard !wanted.isEmpty else { throw error("missing value after \(symbol)") }
         guard !dotted.isEmpty else { return DetailsTerm(containing: wanted) }
-        let path = try checked(String(dotted.dropFirst()))
-        guard !path.split(separator: ".", omittingEmptySubsequences: false).contains(where: { $0.isEmpty }) else {
+        let path = try checked(String(dotted.unicodeScalars.dropFirst()))
+        guard !path.unicodeScalars.split(separator: ".", omittingEmptySubsequences: false).contains(where: \.isEmpty) else {
             throw error("a path is keys with single dots between them, such as details.order.id")
         }
         return DetailsTerm(path: path, equals: wanted)
@@ -93,15 +93,15 @@ struct FilterParser {
 
     private static func hint(name: String, symbol: String) -> String {
         let symbols = JobFilter.Field.allCases.map(\.symbol)
-        let known = symbols.filter { $0.prefix { !isOperator($0) } == name }
+        let known = symbols.filter { String($0.unicodeScalars.prefix { !isOperator($0) }) == name }
         if !known.isEmpty { return "expected \(known.joined(separator: " or ")) followed by a value" }
         return "a condition must start with one of \(symbols.joined(separator: " "))"
     }
 
-    private mutating func take(while belongs: (Character) -> Bool) -> String {
+    private mutating func take(while belongs: (Unicode.Scalar) -> Bool) -> String {
         let end = text[offset...].firstIndex { !belongs($0) } ?? text.count
         defer { offset = end }
-        return String(text[offset..<end])
+        return String(String.UnicodeScalarView(text[offset..<end]))
     }
 
     /// Up to the next blank, or what is between quotes. There, `\"` and `\\` stand for a quote and a backslash.
@@ -111,7 +111,7 @@ struct FilterParser {
         offset += 1
         while offset < text.count, text[offset] != "\"" {
             if text[offset] == "\\", offset + 1 < text.count { offset += 1 }
-            value.append(text[offset])
+            value.unicodeScalars.append(text[offset])
             offset += 1
         }
         guard offset < text.count else { throw error("missing closing quote") }
@@ -177,7 +177,8 @@ struct FilterParser {
     func error(_ message: String) -> JobboardError {
         let longest = 40
         let end = text[start...].firstIndex(where: Self.isBlank) ?? text.count
-        let quoted = String(text[start..<min(end, start + longest)]) + (end > start + longest ? "…" : "")
+        let shown = String.UnicodeScalarView(text[start..<min(end, start + longest)])
+        let quoted = String(shown) + (end > start + longest ? "…" : "")
         return JobboardError(.invalidArgument, "filter, column \(start + 1), '\(quoted)': \(message)")
     }
 }

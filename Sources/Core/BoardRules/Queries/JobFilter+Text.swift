@@ -21,9 +21,10 @@ extension JobFilter.Term: CustomStringConvertible {
     }
 
     private static func quotedIfNecessary(_ text: String) -> String {
-        let isPlain = text.first.map { !FilterParser.isOperator($0) && $0 != "\"" } ?? false
-        guard !isPlain || text.contains(where: FilterParser.isBlank) else { return text }
-        let escaped = String(text.flatMap { $0 == "\"" || $0 == "\\" ? ["\\", $0] : [$0] })
+        let scalars = text.unicodeScalars
+        let isPlain = scalars.first.map { !FilterParser.isOperator($0) && $0 != "\"" } ?? false
+        guard !isPlain || scalars.contains(where: FilterParser.isBlank) else { return text }
+        let escaped: String = scalars.map { $0 == "\"" || $0 == "\\" ? "\\\($0)" : String($0) }.joined()
         return "\"\(escaped)\""
     }
 }

@@ -1,5 +1,6 @@
 import BoardState
 import Consensus
+import Primitives
 import WireFormat
 
 // What pinned results mean for the memory limit. See `Docs/Design/Results.md`.
@@ -21,7 +22,7 @@ extension Engine {
         text += "Raise memory_bytes"
         var reason = WaitReason(.pinnedResults)
         if let holder = state.machine.greatestPinHolder(on: board) {
-            let target = "\(holder.id) --board \(holder.board)"
+            let target = "\(holder.id) \(ShellWord.option("--board", holder.board))"
             text += ", or give up the job that pins the most: jobboard cancel \(target) && jobboard purge \(target)"
             reason.waitsFor = [holder.id]
         }

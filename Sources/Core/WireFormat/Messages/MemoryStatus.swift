@@ -1,4 +1,5 @@
 package import BoardRules
+import Primitives
 
 /// What a leader refuses for want of memory, what takes that memory, and how to free it.
 package struct MemoryStatus: Sendable, Equatable {
@@ -35,12 +36,12 @@ package struct MemoryStatus: Sendable, Equatable {
 
     /// What frees the largest part.
     package var remedy: String {
-        let board = use.largestBoard ?? "BOARD"
+        let board = ShellWord.option("--board", use.largestBoard ?? "BOARD")
         return switch use.largest {
         case .unfinished:
-            "let workers drain it, raise memory_bytes, or give jobs up with 'jobboard bulk cancel-jobs --board \(board) FILTER' "
+            "let workers drain it, raise memory_bytes, or give jobs up with 'jobboard bulk cancel-jobs \(board) FILTER' "
                 + "and purge them"
-        case .trashed: "empty its trash with 'jobboard bulk purge --all --board \(board)', or raise memory_bytes"
+        case .trashed: "empty its trash with 'jobboard bulk purge --all \(board)', or raise memory_bytes"
         case .complete: "keep fewer in memory with 'jobboard board set \(board) --keep-complete 100', or raise memory_bytes"
         case .pinned: "raise memory_bytes, or give up the job that 'jobboard explain' names for an unfinished job of that board"
         case .other: "raise memory_bytes; 'jobboard status --metrics' shows the use of each budget"

@@ -119,15 +119,17 @@ export const html = (strings, ...values) => template(strings, ...values.map((val
 
 // MARK: Commands
 
-/** Bytes, since bash understands `\u` only in some locales. */
-const asBytes = (character) => [...new TextEncoder().encode(character)].map((byte) => `\\x${pad(byte.toString(16))}`).join('');
+const asOctal = (character) => [...new TextEncoder().encode(character)].map((byte) => `\\${pad(byte.toString(8), 3)}`).join('');
 
 function quoted(word) {
   if (/^\w[\w@%+=:,./-]*$/.test(word)) return word;
   // Copying and pasting changes tabs, line ends and unusual spaces.
   const spaces = /[^\S ]/g;
   if (escaped(word) === word && !word.match(spaces)) return `'${word.replaceAll("'", "'\\''")}'`;
-  return `$'${escaped(word.replace(/[\\']/g, '\\$&').replace(/!/g, asBytes).replaceAll('\n', '\\n').replace(spaces, asBytes), asBytes)}'`;
+  // Not all shells know $'…'. A substitution drops the line feeds at its end, so those come from the default IFS.
+  const [, start, feeds] = /^(.*?)(\n*)$/s.exec(word);
+  const format = escaped(start.replace(/^-|['"\\%!]/g, asOctal).replace(spaces, asOctal), asOctal);
+  return `"$(printf '${format}')${'${IFS#??}'.repeat(feeds.length)}"`;
 }
 
 /** Where the command looks by itself. */

@@ -12,8 +12,8 @@ export const pageLength = 100;
 
 // MARK: The state is a condition of the filter
 
-/** A quote is special only at the start of a value. */
-const term = /[^\s=^<>~"]*[=^<>~]+"(?:[^"\\]|\\.)*"|\S+/g;
+/** As for a node, a quote is special only at the start of a value, and only the blanks of ASCII end a condition. */
+const term = /[^ \t\r\n=^<>~"]*[=^<>~]+"(?:[^"\\]|\\.)*"|[^ \t\r\n]+/gs;
 export const terms = (filter) => filter?.match(term) ?? [];
 export const isState = (one) => /^state=/i.test(one);
 export const stateOf = (filter) => terms(filter).find(isState)?.slice(6).toUpperCase();

@@ -1,4 +1,5 @@
 import Glibc
+import Primitives
 
 /// Explains why a file can't be used. In a container, "Permission denied" alone doesn't even say who was denied.
 package enum FileTrouble {
@@ -18,21 +19,18 @@ package enum FileTrouble {
         let facts = "\(text) for uid \(geteuid()): \(found) belongs to uid \(status.st_uid) and has mode \(mode)"
         guard status.st_uid != geteuid() else { return facts }
         if let ownFolder, access(ownFolder, F_OK) == 0 {
-            return "\(facts); run as its owner, or run: chown -R \(user) \(quoted(ownFolder))"
+            return "\(facts); run as its owner, or run: chown -R \(user) \(ShellWord.path(ownFolder))"
         }
         if let ownFolder, access(found, X_OK) == 0 {
-            return "\(facts); as root, run: mkdir -p \(quoted(ownFolder)) && chown \(user) \(quoted(ownFolder))"
+            let folder = ShellWord.path(ownFolder)
+            return "\(facts); as root, run: mkdir -p \(folder) && chown \(user) \(folder)"
         }
-        return "\(facts); choose another path, or if this one is meant for this user, run: chown \(user) \(quoted(found))"
+        let command = "chown \(user) \(ShellWord.path(found))"
+        return "\(facts); choose another path, or if this one is meant for this user, run: \(command)"
     }
 
     package static func parent(of path: String) -> String {
-        let parts = path.split(separator: "/").dropLast().joined(separator: "/")
-        return path.hasPrefix("/") ? "/" + parts : parts.isEmpty ? "." : parts
-    }
-
-    private static func quoted(_ path: String) -> String {
-        let isPlain = path.allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }
-        return isPlain ? path : "'" + path.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
+        let parts = path.unicodeScalars.split(separator: "/").dropLast().map { String($0) }.joined(separator: "/")
+        return path.unicodeScalars.first == "/" ? "/" + parts : parts.isEmpty ? "." : parts
     }
 }

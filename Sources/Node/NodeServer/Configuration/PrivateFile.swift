@@ -1,4 +1,5 @@
 import Glibc
+import Primitives
 
 /// Files that only their owner may read, or root and a group.
 enum PrivateFile {
@@ -25,7 +26,7 @@ enum PrivateFile {
         guard isPrivate(mode: status.st_mode, owner: status.st_uid) else {
             let mode = String(status.st_mode & 0o777, radix: 8)
             // With mode 600, this process could not read a file of root.
-            let remedy = status.st_uid == geteuid() ? "chmod 600 \(path)" : sharing(path)
+            let remedy = status.st_uid == geteuid() ? "chmod 600 \(ShellWord.path(path))" : sharing(path)
             throw ConfigurationError("\(path): \(role) is accessible to other users (mode \(mode)); run: \(remedy)")
         }
         return try TextFile.bytes(of: file, named: path, limit: maxBytes)
@@ -39,7 +40,9 @@ enum PrivateFile {
     private static func isTrusted(_ user: uid_t) -> Bool { user == geteuid() || user == 0 }
 
     /// The commands by which root lets this process read a file.
-    private static func sharing(_ path: String) -> String { "chown 0:\(getegid()) \(path) && chmod 640 \(path)" }
+    private static func sharing(_ path: String) -> String {
+        "chown 0:\(getegid()) \(ShellWord.path(path)) && chmod 640 \(ShellWord.path(path))"
+    }
 
     private static func failure(_ path: String, _ advice: String?) -> ConfigurationError {
         let code = errno

@@ -1,5 +1,6 @@
 import EventLog
 import PeerProtocol
+import Primitives
 
 /// An empty file that keeps a node from starting once it has learned that it is on the wrong side. Its name has the reason and
 /// the rival's history. An operator can overrule it, which renames it.
@@ -61,9 +62,9 @@ package struct StopMarker: Sendable, Equatable {
             case .oldCopy: "its data folder is an old copy from when it was the only voter"
             case .retired: "its data folder comes from a restore that was retired"
             }
-        let resuming = isFinal ? "" : ". If this side is the right one, run 'jobboard resume-node \(folder)'"
+        let resuming = isFinal ? "" : ". If this side is the right one, run: jobboard resume-node \(ShellWord.path(folder))"
         return "node \(node) has stopped serving: \(why). To keep the jobs that only it has, run 'jobboard backup --data "
-            + "\(folder) FILE', \(Self.recovery). To rejoin, move the folder away and start with the current cluster file"
-            + resuming
+            + "\(ShellWord.path(folder)) FILE', \(Self.recovery). "
+            + "To rejoin, move the folder away and start with the current cluster file\(resuming)"
     }
 }

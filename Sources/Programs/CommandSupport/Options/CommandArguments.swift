@@ -10,7 +10,19 @@ struct CommandArguments {
     /// The beginning of the id that the placeholder stands for.
     private(set) var shortID: UInt32?
 
-    init(_ words: [String]) { self.words = words }
+    init(_ words: [String]) {
+        let own = words.prefix { $0 != "--" }
+        self.words = own.flatMap(Self.separated) + words.dropFirst(own.count)
+    }
+
+    /// The parser looks for the `Character` "=", and so misses one whose value begins with a combining mark.
+    private static func separated(_ word: String) -> [String] {
+        let scalars = word.unicodeScalars
+        guard word.hasPrefix("--"), let sign = scalars.firstIndex(of: "="), String(scalars[sign...]).first != "=" else {
+            return [word]
+        }
+        return [String(scalars[..<sign]), String(scalars[sign...].dropFirst())]
+    }
 
     /// Options that take one value and were given several.
     func overridden(in command: any ParsableCommand.Type) -> [String] {

@@ -73,7 +73,7 @@ package struct EnvironmentOptions {
         return arguments.contains { argument in
             names.contains { name in
                 name.kind == "long"
-                    ? argument == "--\(name.name)" || argument.hasPrefix("--\(name.name)=")
+                    ? argument == "--\(name.name)" || argument.utf8.starts(with: "--\(name.name)=".utf8)
                     : argument.hasPrefix("-\(name.name)")
             }
         }

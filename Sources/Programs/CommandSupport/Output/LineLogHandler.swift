@@ -1,6 +1,7 @@
 package import BoardRules
 package import Logging
 package import NIOConcurrencyHelpers
+import Primitives
 import WireFormat
 
 /// Writes each log message as one line on standard error: time, level, message, then the metadata as `key=value`, sorted by key.
@@ -82,7 +83,7 @@ package struct LineLogHandler: LogHandler {
     private static func quoted(_ text: String) -> String {
         let isWord =
             !text.isEmpty
-            && text.allSatisfy { !$0.isWhitespace && $0 != "\"" && $0 != "=" && !$0.unicodeScalars.contains(where: \.isUnseen) }
+            && text.unicodeScalars.allSatisfy { !$0.properties.isWhitespace && $0 != "\"" && $0 != "=" && !$0.isUnseen }
         guard !isWord else { return text }
         var writer = JSONWriter()
         writer.string(text)

@@ -1,3 +1,5 @@
+import Primitives
+
 /// Commands in messages, written so that they can be pasted into a shell.
 package enum Suggestion {
     /// Without these, a pasted command could reach another cluster.
@@ -6,32 +8,26 @@ package enum Suggestion {
     /// A command for the cluster that this process was told to use.
     package static func command(_ words: [String], board: String) -> String {
         var all = words
-        if BoardOptions.isGiven || board != "default" { all += board.hasPrefix("-") ? ["--board=\(board)"] : ["--board", board] }
+        if BoardOptions.isGiven || board != "default" {
+            all += ShellWord.hasDash(board) ? ["--board=\(board)"] : ["--board", board]
+        }
         let typed = Array(CommandLine.arguments.dropFirst().prefix { $0 != "--" })
         for (offset, word) in typed.enumerated() {
             if clusterOptions.contains(word), offset + 1 < typed.count { all += [word, typed[offset + 1]] }
-            if clusterOptions.contains(where: { word.hasPrefix($0 + "=") }) { all.append(word) }
+            if clusterOptions.contains(where: { word.utf8.starts(with: "\($0)=".utf8) }) { all.append(word) }
         }
         return line(all)
     }
 
     /// This process's command with other words. It is a new request, so it loses its idempotency key.
     package static func retyped(_ change: (inout [String]) -> Void) -> String {
-        var words = CommandLine.arguments.dropFirst().filter { !$0.hasPrefix("--idempotency-key=") }
+        var words = CommandLine.arguments.dropFirst().filter { !$0.utf8.starts(with: "--idempotency-key=".utf8) }
         if let start = words.dropLast().firstIndex(of: "--idempotency-key") { words.removeSubrange(start...start + 1) }
         change(&words)
         return line(words)
     }
 
-    /// A word for a shell.
-    package static func quoted(_ word: String) -> String {
-        let isPlain = !word.isEmpty && word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-".contains($0)) }
-        return isPlain ? word : "'" + word.replacing("'", with: #"'\''"#) + "'"
-    }
-
-    private static func line(_ words: [String]) -> String {
-        Console.printable((["jobboard"] + words.map { quoted($0) }).joined(separator: " "))
-    }
+    private static func line(_ words: [String]) -> String { (["jobboard"] + words.map(ShellWord.quoted)).joined(separator: " ") }
 
     /// What other queues call the states.
     private static let states = [

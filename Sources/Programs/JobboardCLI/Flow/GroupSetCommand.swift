@@ -87,7 +87,7 @@ struct GroupSetCommand: AsyncParsableCommand {
         let policy = try policy()
         try CommandValidator.checkLocally(.setGroup(pattern: pattern, policy, resets: reset))
         if let meant = meantPattern {
-            let command = Suggestion.retyped { words in words = words.map { $0 == pattern ? meant : $0 } }
+            let command = Suggestion.retyped { words in words = words.map { $0.hasSameBytes(as: pattern) ? meant : $0 } }
             Console.warn("'\(pattern)' is taken literally, since the only wildcard is a * at the end; for a prefix: \(command)")
         }
         try await options.withFlow { flow in

@@ -42,7 +42,7 @@ enum JobHints {
             JSONSyntax.compacted(job.details) != JSONSyntax.compacted(new.details)
         else { return nil }
         let text = "nothing was posted: job \(job.id) holds this key, and keeps its other details"
-        guard job.state == .unclaimed, job.name == new.name else { return text }
+        guard job.state == .unclaimed, job.name.hasSameBytes(as: new.name) else { return text }
         let command = Suggestion.retyped { $0.insert(contentsOf: ["--on-conflict", "replace"], at: 1) }
         return text + "; to replace them"
             + (isRepeatable && command.count <= 500 ? ": \(command)" : ", add --on-conflict replace")

@@ -39,7 +39,7 @@ struct FiledJob: Sendable {
     init(_ value: JSONValue, of text: [UInt8], name: String?) throws(JobboardError) {
         func member(_ name: String) -> JSONValue? { value.members?.first { $0.name == name && !$0.value.isNull }?.value }
         job = try NewJobJSON.read(value, of: text, otherwise: .random().ofPlainPost, name: name)
-        if let name, job.name != name {
+        if let name, !job.name.hasSameBytes(as: name) {
             throw JobboardError(.invalidArgument, "\"name\" must be \"\(name)\", as on the command line")
         }
         board = member("board")?.string

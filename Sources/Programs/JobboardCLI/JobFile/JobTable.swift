@@ -143,7 +143,8 @@ struct JobTable {
             job.raw(try checked(Array(text.utf8), key))
         case .tags, .uuids:
             job.beginArray()
-            for tag in text.split(whereSeparator: { $0.isWhitespace || ",;|".contains($0) }) { job.string(String(tag)) }
+            let tags = text.unicodeScalars.split { $0.properties.isWhitespace || ",;|".unicodeScalars.contains($0) }
+            for tag in tags { job.string(String(tag)) }
             job.endArray()
         default: job.string(text)
         }

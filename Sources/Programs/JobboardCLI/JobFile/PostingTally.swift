@@ -1,6 +1,7 @@
 import BoardRules
 import CommandSupport
 import Jobboard
+import Primitives
 
 /// Counts what became of a file's jobs, and tells the user.
 struct PostingTally {
@@ -87,8 +88,9 @@ struct PostingTally {
             failure.message += "; nothing was posted"
         } else if hasLinePerJob, nextLine > 1 {
             failure.message += "; all lines before line \(nextLine) are posted; continue from line \(nextLine)"
-            let named = name.map { " " + Self.quoted($0) } ?? ""
-            let command = "tail -n +\(nextLine) \(Self.quoted(path)) | jobboard post\(named) --from -"
+            let (word, hasDash) = (name.map { " " + ShellWord.quoted($0) } ?? "", ShellWord.hasDash(name ?? ""))
+            let post = hasDash ? "post --from - --\(word)" : "post\(word) --from -"
+            let command = "tail -n +\(nextLine) \(ShellWord.path(path)) | jobboard \(post)"
             if path != "-" { failure.message += ": \(command) (with the same options)" }
         } else {
             failure.message += "; the first \(done) jobs are posted; continue with --skip \(done)"
@@ -99,10 +101,5 @@ struct PostingTally {
         // Posted again, a job without a uuid would be there twice.
         if failure.status == .outcomeUnknown { failure.message += "; this may post lines without a uuid twice" }
         return failure
-    }
-
-    /// For a shell.
-    private static func quoted(_ path: String) -> String {
-        Suggestion.quoted(path.hasPrefix("-") ? "./" + path : path)
     }
 }

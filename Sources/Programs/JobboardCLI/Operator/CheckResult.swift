@@ -41,7 +41,8 @@ struct CheckResult: Equatable {
 
     private func nagios(_ check: String) -> String {
         // A bar would begin the performance data.
-        let line = "JOBBOARD \(check) \(state)".uppercased() + " - " + Console.printable(summary).replacing("|", with: "/")
+        let text: [String] = Console.printable(summary).unicodeScalars.map { $0 == "|" ? "/" : String($0) }
+        let line = "JOBBOARD \(check) \(state)".uppercased() + " - " + text.joined()
         let data = figures.map { figure in
             let limits = [figure.warning, figure.critical].map { $0.map { "\($0)" } ?? "" }
             return "\(figure.name)=\(figure.value)\(figure.unit);\(limits[0]);\(limits[1]);0"

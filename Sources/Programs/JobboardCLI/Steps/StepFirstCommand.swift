@@ -42,8 +42,8 @@ struct StepFirstCommand: AsyncParsableCommand {
     }
 
     private func step(for wait: String) throws -> NewStep {
-        let kind = wait.prefix { $0 != ":" }
-        let text = String(wait.dropFirst(kind.count + 1))
+        let kind = String(wait.unicodeScalars.prefix { $0 != ":" })
+        let text = String(wait.unicodeScalars.dropFirst(kind.unicodeScalars.count + 1))
         let action: NewStep.Action?
         switch text.isEmpty ? "" : kind {
         case "signal": action = .signal(text)

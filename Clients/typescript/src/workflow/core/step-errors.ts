@@ -74,7 +74,7 @@ export function childFailed(failed: readonly RecordedStep[]): JobboardError {
 /** A plain restore or retry doesn't repeat a step that has run. */
 function remedy(step: string, { uuid, board }: ReplayedJob): string {
   const word = /^\w[\w.:-]*$/.test(step) ? ` ${step}` : `='${step.replaceAll("'", "'\\''")}'`;
-  return `to repeat it, run: jobboard restore ${uuid} --board ${board} --from-step${word}`;
+  return `to repeat it, run: jobboard restore ${uuid} --board${board.startsWith("-") ? "=" : " "}${board} --from-step${word}`;
 }
 
 function detailsOf(error: unknown, room: number): { details?: unknown } {

@@ -1,6 +1,7 @@
 import BoardRules
 import Logging
 import NIOConcurrencyHelpers
+import Primitives
 
 /// Carries out the decisions of a `Replay` during one run: it has the lock, the tasks, the timers and the requests.
 final class StepStore: Sendable {
@@ -244,7 +245,6 @@ extension JobboardWorker.Reject {
     }
 
     static func command(restoring job: JobID, on board: String, from step: String) -> String {
-        let word = "'" + step.split(separator: "'", omittingEmptySubsequences: false).joined(separator: #"'\''"#) + "'"
-        return "jobboard restore \(job) --board \(board) --from-step \(word)"
+        "jobboard restore \(job) \(ShellWord.option("--board", board)) \(ShellWord.option("--from-step", step))"
     }
 }
