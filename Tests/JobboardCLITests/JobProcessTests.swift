@@ -33,14 +33,6 @@ import Testing
             words: words.map { Array($0.utf8) }, environment: SystemText.environment(with: environment), diesWithThread: true)
     }
 
-    private static func handler(limit: Duration? = nil) throws -> CommandHandler {
-        CommandHandler(command: command(["true"]), limit: limit, thread: try #require(thread))
-    }
-
-    private static func failure(_ result: JobProcess.Result, limit: Duration? = nil) throws -> String {
-        try handler(limit: limit).failure(result)
-    }
-
     /// The failure in a verdict; nil if the verdict consumes the job.
     private static func countedFailure(_ verdict: JobboardWorker.Verdict) -> String? {
         guard case .abandon(_, let failure) = verdict else { return nil }
@@ -67,7 +59,7 @@ import Testing
         ("exit 127", "exit 127"), ("exit 126", "exit 126"),
     ])
     func `the end of a command is told in a few words`(script: String, failure: String) async throws {
-        #expect(try Self.failure(try await Self.run(script)) == failure)
+        #expect(try await Self.run(script).failure(limit: nil) == failure)
     }
 
     @Test func `the input arrives whole also when it is larger than a pipe`() async throws {
@@ -162,14 +154,14 @@ import Testing
             #expect(result.stopReason == .ranTooLong)
         } while result.lastErrorLines.isEmpty && seconds < 30
         let left = try #require(pid_t(result.lastErrorLines))
-        #expect(try Self.failure(result, limit: .seconds(seconds)) == "ran longer than \(seconds)s: \(left)")
+        #expect(result.failure(limit: .seconds(seconds)) == "ran longer than \(seconds)s: \(left)")
         #expect(await Self.untilGone(left))
         #expect(try await Self.run("exit 0", limit: .seconds(3600)) == .init(end: .exited(0), lastErrorLines: ""))
     }
 
     @Test func `a limit is named as it would be typed`() throws {
         let result = JobProcess.Result(end: .exited(0), lastErrorLines: "", stopReason: .ranTooLong)
-        #expect(Self.countedFailure(try Self.handler(limit: .seconds(3600)).verdict(result)) == "ran longer than 1h")
+        #expect(Self.countedFailure(result.verdict(limit: .seconds(3600))) == "ran longer than 1h")
     }
 
     @Test(arguments: [("/no/such/program", ENOENT), ("no-such-program-at-all", ENOENT), ("/dev/null", EACCES)])
@@ -205,6 +197,6 @@ import Testing
         // Process 1 is not a child of this process, so its exit status is not available.
         #expect(RunningProcess.End.reaping(1) == .unknown)
         let result = JobProcess.Result(end: .unknown, lastErrorLines: "")
-        #expect(Self.countedFailure(try Self.handler().verdict(result)) == "exit status unknown")
+        #expect(Self.countedFailure(result.verdict(limit: nil)) == "exit status unknown")
     }
 }

@@ -30,9 +30,8 @@ struct BulkRestoreCommand: AsyncParsableCommand {
         abstract: "Restore all matching jobs from the trash.",
         discussion: """
             Each job returns to its original position, as with 'jobboard restore'. Jobs whose --on-trash job was posted, and \
-            strict jobs that have gone on after a failed step, are \
-            skipped, unless you choose --afresh, --from-step or --keep-steps. With those, this command restores the jobs one \
-            by one and prints them, so it must run to its end.
+            jobs that have gone on after a failed step, are skipped, unless you choose --afresh, --from-step or --keep-steps. \
+            With those, this command restores the jobs one by one and prints them, so it must run to its end.
 
             Example:
               jobboard bulk restore 'name=resize failures>=5' --board media --rate 100

@@ -39,7 +39,7 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        if let folder, folder.isStrict { try folder.requireNoEnding() }
+        try folder?.requireNoEnding()
         folder?.clear(.refused)
         do {
             try await consume()
@@ -67,7 +67,7 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
                 )
                 .withLegacyBody(from: $0, key: idempotency.key, output.format)
             }
-        } catch let error as JobboardError where error.code == .notClaimed && folder?.isStrict == true {
+        } catch let error as JobboardError where error.code == .notClaimed && folder != nil {
             try folder?.add([json.map { String(decoding: JSONSyntax.compacted($0), as: UTF8.self) } ?? "null"], to: .lateResult)
             throw error
         } catch var error as JobboardError where error.code == .notClaimed && credential.fence == nil {

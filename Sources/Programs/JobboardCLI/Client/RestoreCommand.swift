@@ -10,7 +10,7 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
         abstract: "Restore a job from the trash, or all matching jobs.",
         discussion: """
             The job returns to its original position, and keeps its steps. If its --on-trash job was posted, which may have \
-            undone those steps, or if it is strict and has gone on after a failed step, you must choose --afresh, \
+            undone those steps, or if it has gone on after a failed step, you must choose --afresh, \
             --from-step or --keep-steps.
 
             Examples:

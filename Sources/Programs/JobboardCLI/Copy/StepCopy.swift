@@ -84,7 +84,7 @@ extension StepCopy {
 }
 
 extension JobStep {
-    /// False for the errors and attempts that a restore of a strict job has taken back.
+    /// False for the errors and attempts that a restore has taken back.
     fileprivate var counts: Bool { !(kind == .value && state == .reopened || attemptOf != nil && state == .withdrawn) }
 }
 

@@ -33,7 +33,7 @@ struct ResetOptions: ParsableArguments {
 }
 
 extension JobboardError {
-    /// What a plain restore of a strict job is refused with if the job has gone on after a failed step.
+    /// What a plain restore is refused with if the job has gone on after a failed step.
     init?(restoring job: Job) {
         guard job.state == .trashed, job.onTrashJob == nil, job.errorRecording != .off,
             let step = job.steps.last(where: { $0.state == .failed && $0.isHandled })

@@ -3,14 +3,14 @@ import BoardRules
 import CommandSupport
 import WireFormat
 
-/// How a step of a strict script is retried.
+/// How a step is retried.
 struct AttemptOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("With strict: the most attempts. Default: the job's max failures, or 20.", valueName: "number"))
+    @Option(help: ArgumentHelp("The most attempts. Default: the job's max failures, or 20.", valueName: "number"))
     var attempts: Int?
 
     @Option(
         help: ArgumentHelp(
-            "With strict: the delay after the first attempt. Later ones double. Default: the board's backoff.",
+            "The delay after the first attempt. Later ones double. Default: the board's backoff.",
             valueName: "duration"))
     var backoff: Duration?
 
@@ -19,17 +19,15 @@ struct AttemptOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "With strict: stop an attempt after this long. Default: the worker's --max-run.", valueName: "duration")
+            "Stop an attempt after this long. Default: the worker's --max-run.", valueName: "duration")
     )
     var maxRun: Duration?
 
-    @Option(help: ArgumentHelp("With strict: don't retry after these exit codes, such as 3,4.", valueName: "numbers"))
+    @Option(help: ArgumentHelp("Don't retry after these exit codes, such as 3,4.", valueName: "numbers"))
     var rejectOn: NumberList?
 
-    @Option(help: ArgumentHelp("With strict: hold the job if a stopped attempt lasts this much longer.", valueName: "duration"))
+    @Option(help: ArgumentHelp("Hold the job if a stopped attempt lasts this much longer.", valueName: "duration"))
     var grace: Duration = .seconds(60)
-
-    var areGiven: Bool { attempts != nil || backoff != nil || maxRun != nil || rejectOn != nil }
 
     func validate() throws {
         if let attempts, attempts < 1 { throw ValidationError("--attempts must be at least 1") }
@@ -64,7 +62,7 @@ extension StepProcess.Outcome {
         return lastErrorLine.isEmpty ? reason : "\(reason): \(lastErrorLine)"
     }
 
-    /// The failure as a strict step records it.
+    /// The failure as its step records it.
     var errorJSON: [UInt8] {
         var writer = JSONWriter()
         writer.beginObject()

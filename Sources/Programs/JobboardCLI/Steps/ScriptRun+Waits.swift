@@ -8,20 +8,19 @@ extension ScriptRun {
     func settled(wait: NewStep) async throws -> JobStep {
         var job = try await beginWaiting(wait.name, using: [])
         while true {
-            // Without the worker, there is no telling which of the steps the run has passed.
-            let new = folder == nil ? wait : wait.named(job.stepList.nextName(of: wait.name, isRace: false, passed: passed))
+            let new = wait.named(try recordedName(of: wait.name, [wait], isRace: false, in: job))
             try require(new.name, toBe: .init(new.stepKind), in: job)
             let isMissing = try step(new.name, kind: new.stepKind, of: job) == nil
             if isMissing {
+                try await requireNoSkippedStep(before: new.name, asking: [new.name], in: job)
                 if new.signal != nil { try requireNoUnaskedWait(before: new.name, [new], in: job) }
                 _ = try await recordWhatFits([new], in: job, childBoard: nil)
                 job = try await claimedJob()
             }
             guard let step = job.stepList[named: new.name], step.kind == new.stepKind else { continue }
-            let isRenamed = !(step.signal ?? "").hasSameBytes(as: new.signal ?? "")
-            // A command in the background may just have taken the name.
-            if isRenamed, isMissing { continue }
-            if isRenamed {
+            guard step.isLike(new) else {
+                // A command in the background may just have taken the name.
+                if isMissing { continue }
                 throw hold("the wait '\(new.name)' was recorded for '\(step.signal ?? "")', but is now for '\(new.signal ?? "")'")
             }
             guard step.isSettled else { throw try await suspend(for: [step.name]) }
@@ -32,7 +31,7 @@ extension ScriptRun {
 
     /// - Parameter list: the name of a fan-out, whose calls get their steps' names here.
     func settled(calls: [NewStep], under list: String? = nil, childBoard: String?) async throws -> [JobStep] {
-        var job = try await beginWaiting(calls.first?.name, using: list == nil ? calls.map(\.name) : [])
+        var job = try await beginWaiting(list ?? calls[0].name, using: list == nil ? calls.map(\.name) : [])
         if let list {
             try requireFit(job.stepList.misfit(ofCalls: calls, under: list, passed: passed))
         } else if let name = calls.first?.name {
@@ -44,8 +43,9 @@ extension ScriptRun {
         let missing = try wanted.filter { try step($0.name, kind: .child, of: job) == nil }
         var refusal: JobboardError?
         if !missing.isEmpty {
+            try await requireNoSkippedStep(before: missing[0].name, asking: wanted.map(\.name), in: job)
             // Children can't be taken back, so none is posted unless all fit.
-            let mark: NewStep? = isStrict ? list.map { StepList.markOfParts(of: $0, count: calls.count) } : nil
+            let mark: NewStep? = list.map { StepList.markOfParts(of: $0, count: calls.count) }
             refusal = try await recordWhatFits(missing, in: job, childBoard: childBoard, markOfParts: mark)
             job = try await claimedJob()
         }
@@ -60,23 +60,21 @@ extension ScriptRun {
 
     /// Returns the winner and its index.
     func settled(race: String, of waits: [NewStep], childBoard: String?) async throws -> (index: Int, step: JobStep) {
+        _ = try requireFolder(for: "first")
         var job = try await beginWaiting(race, using: [])
-        try requireRaces(of: job, for: "first")
-        let name = job.stepList.nextName(of: race, isRace: true, passed: passed)
+        let name = try recordedName(of: race, waits, isRace: true, in: job)
         try require(name, toBe: .race, in: job)
         let wanted = waits.indices.map { waits[$0].named("\(name)[\($0)]") }
         if let misfit = job.stepList.misfit(ofRace: name, waits) {
-            if isStrict, let (index, step) = job.stepList.keptWinner(ofRace: name, among: wanted) {
-                let winner = try await resolved([step], of: job)[0]
-                try pass(job.stepList.members(of: name).map(\.name))
-                return (index, winner)
-            }
-            try requireFit(misfit)
-            if !job.stepList.members(of: name).contains(where: \.isSettled) { folder?.advise(Self.changedRace) }
+            guard let (index, step) = job.stepList.keptWinner(ofRace: name, among: wanted) else { throw hold(misfit) }
+            let winner = try await resolved([step], of: job)[0]
+            try pass(job.stepList.members(of: name).map(\.name))
+            return (index, winner)
         }
         let staying = wanted.filter { job.stepList[named: $0.name]?.newPlace(among: wanted) == nil }
         if let mismatch = job.stepList.mismatch(among: staying) { Console.warn("job \(id): \(mismatch)") }
         if job.stepList.members(of: name).allSatisfy({ $0.state == .reopened }) {
+            try await requireNoSkippedStep(before: name, asking: wanted.map(\.name), in: job)
             try requireNoUnaskedWait(before: name, wanted, in: job)
             if let refusal = try await recordWhatFits(wanted, in: job, childBoard: childBoard, isRace: true) {
                 throw try await postpone(after: refusal)
@@ -89,19 +87,13 @@ extension ScriptRun {
             throw try await suspend(for: members.filter { $0.state == .pending }.map(\.name), isRace: true)
         }
         let place = members[index].newPlace(among: wanted) ?? index
-        guard place < waits.count else {
-            throw rejection("step '\(members[index].name)' has won, but first now has only \(waits.count) waits")
-        }
         let winner = try await resolved([members[index]], of: job)[0]
         try pass(members.map(\.name))
         return (place, winner)
     }
 
-    private static let changedRace = "the waits of a race have changed while a job was waiting in it"
-
-    private func beginWaiting(_ name: String?, using names: [String]) async throws -> Job {
-        if isInStep, let name { throw rejection("'\(name)' can't wait inside another step, whose work would be repeated") }
-        if name != nil { folder?.clear(.failedChildren) }
+    private func beginWaiting(_ name: String, using names: [String]) async throws -> Job {
+        if isInStep { throw rejection("'\(name)' can't wait inside another step, whose work would be repeated") }
         return try await begin(names)
     }
 
@@ -145,27 +137,6 @@ extension ScriptRun {
             steps[index] = try await repeating { try await client.stepsPage(of: id, from: offset, limit: 1) }.steps.first ?? step
         }
         return steps
-    }
-
-    private func suspend(for pending: [String], isRace: Bool = false) async throws -> CommandFailure {
-        // The next run waits for the rest.
-        let names = Array(pending.prefix(BoardLimits().stepsAtOnce))
-        if let folder {
-            try folder.add(names, to: isRace ? .racing : .awaited)
-            return CommandFailure(.suspended, code: "", "")
-        }
-        try await client.record([], of: id, worker: who, fence: fence, suspendingFor: StepWait(names))
-        return CommandFailure(.suspended, code: "suspended", Console.printable("job \(id) waits for step '\(names[0])'"))
-    }
-
-    private func postpone(after error: JobboardError) async throws -> CommandFailure {
-        let reason = Console.printable("the children are refused for now: \(error.message)")
-        if let folder {
-            try folder.add([reason], to: .postponed)
-        } else {
-            _ = try await client.abandonUnstarted(id, worker: who, fence: fence, delay: Self.postponement)
-        }
-        return CommandFailure(.suspended, code: "postponed", reason)
     }
 }
 

@@ -13,6 +13,7 @@ struct ScriptRun {
     private static let tries = 30
 
     let client: JobboardClient
+    let board: String
     let id: JobID
     let who: String
     let fence: UInt64
@@ -21,9 +22,31 @@ struct ScriptRun {
 
     var isInStep: Bool { SystemText.variable(Self.inStepVariable) == Array("\(id)".utf8) }
 
+    var isCheck: Bool { folder?.isCheck == true }
+
     /// The steps that this run has got the outcomes of.
     var passed: Set<[UInt8]> { folder?.passed ?? [] }
-    var credential: ClaimCredential { ClaimCredential(board: client.board, job: id, who: who, fence: fence) }
+    var credential: ClaimCredential { ClaimCredential(board: board, job: id, who: who, fence: fence) }
+
+    /// Lets the worker know that a step is open. A failure that is not recorded must not choose the script's path, so it ends
+    /// the run.
+    func perform(_ body: (ScriptRun) async throws -> Void) async throws {
+        guard let folder else { return try await body(self) }
+        try folder.openStep()
+        defer { folder.noteBorder() }
+        do {
+            try await body(self)
+        } catch {
+            let failure = CommandFailure(error)
+            if failure.status != .suspended, failure.status != .stepFailed {
+                try folder.add([Console.printable(failure.line)], to: .broken)
+            } else if isInStep, let outer = SystemText.variable(StepProcess.outerVariable) {
+                let end = RunningProcess.End.exited(failure.status.rawValue)
+                try folder.add(["\(String(decoding: outer, as: UTF8.self)) \(end.text)"], to: .inner)
+            }
+            throw error
+        }
+    }
 
     // MARK: Reading
 
@@ -31,8 +54,7 @@ struct ScriptRun {
     func begin(_ names: [String]) async throws -> Job {
         // A step that has begun may finish, with the steps inside it.
         if !isInStep { try folder?.requireNoEnding() }
-        // The script has dealt with it. A strict one may still pass the error on, since that is recorded.
-        if !isStrict { folder?.clear(.rejected) }
+        noteConcurrency()
         folder?.clear(.unhandled)
         try requireUnused(names)
         return try await claimedJob()
@@ -53,12 +75,6 @@ struct ScriptRun {
         return job
     }
 
-    /// For the commands whose jobs only the claims of today's workers can get again.
-    func requireRaces(of job: Job, for command: String) throws {
-        _ = try requireFolder(for: command)
-        guard job.ownerSeesRaces || isCheck else { throw JobboardError.needsFormatFive("'jobboard step \(command)'") }
-    }
-
     func requireFolder(for command: String) throws(CommandFailure) -> RunFolder {
         guard let folder else { throw .usage("run 'jobboard step \(command)' in a command of 'jobboard work'") }
         return folder
@@ -74,7 +90,7 @@ struct ScriptRun {
         guard let step = isReplaced ? saved : (real ?? saved) else { return nil }
         guard step.kind == kind else {
             let reason = "step '\(name)' was recorded as a \(step.kind.name) step, not as a \(kind.name) step"
-            throw isStrict ? hold(reason) : rejection(reason)
+            throw hold(reason)
         }
         return step.state == .reopened ? nil : step
     }
@@ -116,7 +132,7 @@ struct ScriptRun {
         let problem: String
         switch step.state {
         case .done: return step.value.isEmpty ? Array("null".utf8) : step.value
-        case .unstored: throw rejection(JobboardWorker.Reject(unstored: step.name, of: id, on: client.board).reason)
+        case .unstored: throw rejection(JobboardWorker.Reject(unstored: step.name, of: id, on: board).reason)
         case .timedOut: problem = "timed out"
         default:
             let value = try? JSONReader.read(step.value)
@@ -130,8 +146,8 @@ struct ScriptRun {
 
     func note(errorsOf steps: [JobStep]) {
         try? folder?.add(steps.map(\.name), to: .unhandled)
-        let noted: [JobStep] = isStrict ? steps : steps.filter { $0.kind == .child }
-        try? folder?.add(noted.map(\.name), to: isStrict ? .raised : .failedChildren)
+        try? folder?.add(steps.map(\.name), to: .raised)
+        noteUnexpected(errorsOf: steps)
     }
 
     static func print(json: [UInt8]) throws(CommandFailure) { try print(JSONSyntax.compacted(json)) }
@@ -163,16 +179,17 @@ struct ScriptRun {
     func record(_ steps: [NewStep], childBoard: String? = nil, isRace: Bool = false, handled: [String] = []) async throws {
         try endIfCheck()
         var request = StepRequest(credential, steps: steps, childBoard: childBoard)
-        (request.isRace, request.recordsErrors, request.handled) = (isRace, isStrict, handled)
+        // The claims of `jobboard claim` don't know attempts, and would not get the job again.
+        (request.isRace, request.recordsErrors, request.handled) = (isRace, folder != nil, handled)
         _ = try await repeating { try await client.perform(.record(request)) }
     }
 
     /// Records work that is done. If the job was trashed meanwhile, its `on_trash` must still see that.
-    func record(result step: NewStep, of job: Job) async throws {
+    func record(result step: NewStep) async throws {
         do {
             try await record([step])
         } catch let error as JobboardError where [.notClaimed, .notOwner, .staleFence].contains(error.code) {
-            if job.ownerSeesRaces { await recordLate(step) }
+            await recordLate(step)
             throw error
         }
     }
@@ -190,7 +207,21 @@ struct ScriptRun {
         }
     }
 
-    func pass(_ names: [String]) throws(CommandFailure) { try folder?.add(names, to: .passed) }
+    /// The errors that the script has got, which a new step builds on. If one request can't name them all, this sends the rest.
+    func errorsToMark(in job: Job) async throws -> [String] {
+        var names: [String] = (folder?.lines(of: .raised) ?? []).filter { job.stepList[named: $0]?.isHandled != true }
+        while names.count > BoardLimits().stepsAtOnce {
+            try await record([], handled: Array(names.suffix(BoardLimits().stepsAtOnce)))
+            names.removeLast(BoardLimits().stepsAtOnce)
+        }
+        return names
+    }
+
+    func pass(_ names: [String]) throws(CommandFailure) {
+        guard let folder else { return }
+        if folder.start == .unrecordedErrors, !folder.has(.concurrent) { try folder.add(names, to: .sequential) }
+        try folder.add(names, to: .passed)
+    }
 
     /// Tries again after errors that may be temporary. A repeated record is harmless.
     func repeating<Answer>(_ request: () async throws -> Answer) async throws -> Answer {
@@ -206,16 +237,18 @@ struct ScriptRun {
         }
         return try await request()
     }
-
-    // MARK: Ending
-
-    /// A failure that each later run would have too. If it ends the script, the job is trashed.
-    func rejection(_ reason: String, code: String = "failed") -> CommandFailure {
-        try? folder?.add([Console.printable(reason)], to: .rejected)
-        return CommandFailure(.stepFailed, code: code, Console.printable(reason))
-    }
 }
 
 extension Job {
     var stepList: StepList { workflow?.values.steps ?? StepList() }
+
+    /// The names of its steps that are not internal, in their order. Those in the checkpoint come first.
+    var ownStepNames: [String] {
+        let kept: [String] = ScriptRun.checkpointedNames(of: self).map { String(decoding: $0, as: UTF8.self) }
+        return kept.filter { !JobStep.isInternal(name: $0) && stepList.offset(of: $0) == nil }
+            + stepList.filter { !$0.isInternal }.map(\.name)
+    }
+
+    /// A step that has only failed so far counts too.
+    var hasOwnSteps: Bool { stepList.contains(where: \.showsProgress) || checkpoint != nil && !ownStepNames.isEmpty }
 }

@@ -142,9 +142,8 @@ struct StepCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "call-all", abstract: "Post a file of child jobs, wait for all, and print their results in order.",
             discussion: """
-                The file is read as by 'jobboard post --from', and must have the same jobs in each run; before format 5, also in \
-                the same order. The steps are named STEP[0], STEP[1] and so on. Each result is a line of JSON; if a child was \
-                trashed, none is printed.
+                The file is read as by 'jobboard post --from', and must have the same jobs in each run. The steps are named \
+                STEP[0], STEP[1] and so on. Each result is a line of JSON; if a child was trashed, none is printed.
 
                 Example:
                   jq -c '.items[] | {name: "pack", details: .}' |

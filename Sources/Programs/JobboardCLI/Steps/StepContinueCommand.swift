@@ -29,10 +29,10 @@ struct StepContinueCommand: AsyncParsableCommand {
         let json = JSONSyntax.compacted(try JSONArgument.read(details, option: "--details"))
         try await claim.withRun(board, cluster) { run in
             guard !run.isInStep else { throw run.rejection("continue-with can't be called inside a step") }
+            let folder = try run.requireFolder(for: "continue-with")
             let job = try await run.begin([])
-            try run.requireRaces(of: job, for: "continue-with")
-            try run.folder?.add(job.steps.filter(\.mayHaveSignal).map(\.name), to: .unread)
-            try run.folder?.add([String(decoding: json, as: UTF8.self)], to: .continued)
+            try folder.add(job.steps.filter(\.mayHaveSignal).map(\.name), to: .unread)
+            try folder.add([String(decoding: json, as: UTF8.self)], to: .continued)
             throw CommandFailure(.suspended, code: "", "")
         }
     }

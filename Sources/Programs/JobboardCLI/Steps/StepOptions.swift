@@ -13,16 +13,12 @@ struct StepOptions: ParsableArguments {
 
     @OptionGroup var claim: StepClaimOptions
 
-    func validate() throws { try Self.check(step, "a step's name", longest: Self.longestName) }
-
-    static func check(_ name: String, _ what: String, longest: Int) throws {
-        guard (1...longest).contains(name.utf8.count), !name.hasControlCharacter else {
-            throw ValidationError("\(what) must have 1 to \(longest) bytes, and no control characters")
-        }
-    }
-
     func withRun(_ board: BoardOptions, _ cluster: ClusterOptions, _ body: (ScriptRun) async throws -> Void) async throws {
-        try await claim.withRun(board, cluster, body)
+        try claim.check(step, "a step's name", longest: Self.longestName)
+        try await claim.withRun(board, cluster) { run in
+            try run.folder?.ask(for: step)
+            try await body(run)
+        }
     }
 }
 
@@ -37,13 +33,23 @@ struct StepClaimOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The claim's fence.", valueName: "number", variable: "JOBBOARD_FENCE"))
     var fence: UInt64?
 
+    private var folder: RunFolder? { job.flatMap { RunFolder.inherited(for: $0, fence: fence) } }
+
+    func check(_ name: String, _ what: String, longest: Int) throws(CommandFailure) {
+        guard !(1...longest).contains(name.utf8.count) || name.hasControlCharacter else { return }
+        // A script that has ignored a wait lacks that step's value, of which it may have made this name.
+        try folder?.requireNoEnding()
+        let failure = CommandFailure.usage("\(what) must have 1 to \(longest) bytes, and no control characters")
+        throw folder?.refuse(failure) ?? failure
+    }
+
     func withRun(_ board: BoardOptions, _ cluster: ClusterOptions, _ body: (ScriptRun) async throws -> Void) async throws {
         guard let job, let who, let fence else {
             throw CommandFailure.usage("run this in a command of 'jobboard work', or specify --job, --who and --fence")
         }
-        let folder = RunFolder.inherited(for: job, fence: fence)
         try await cluster.withClient(board: board.board) { client in
-            try await ScriptRun(client: client, id: job, who: who, fence: fence, folder: folder).perform(body)
+            try await ScriptRun(client: client, board: client.board, id: job, who: who, fence: fence, folder: folder)
+                .perform(body)
         }
     }
 }

@@ -23,27 +23,26 @@ struct StepProcess: Sendable {
 
     let words: [[UInt8]]
     let job: JobID
-    /// Standard error passes through this process, which keeps its last line.
-    var keepsErrors = false
-    var limit: Duration?
-    var grace = Duration.zero
+    let limit: Duration?
+    let grace: Duration
 
     func run() async throws(StartFailure) -> Outcome {
         signal(SIGCHLD, SIG_DFL)
         let environment = SystemText.environment(with: [ScriptRun.inStepVariable: "\(job)", Self.outerVariable: "\(getpid())"])
-        var command = Spawn.Command(words: words, environment: environment, ignoresHangup: Hangup.isIgnored)
+        var command = Spawn.Command(words: words, environment: environment, ignoresHangup: IgnoredSignal.hangup)
         command.staysInGroup = true
         let output = try Spawn.pipe(for: words[0])
         defer { close(output.read) }
-        let errors: Spawn.Pipe? = keepsErrors ? try Spawn.pipe(for: words[0]) : nil
-        defer { if let errors { close(errors.read) } }
+        // Standard error passes through this process, which keeps its last line.
+        let errors = try Spawn.pipe(for: words[0])
+        defer { close(errors.read) }
         let pid: Int32
         do {
-            defer { for file in [output.write, errors?.write] { if let file { close(file) } } }
-            pid = try Spawn.start(command, streams: .init(output: output.write, error: errors?.write))
+            defer { for file in [output.write, errors.write] { close(file) } }
+            pid = try Spawn.start(command, streams: .init(output: output.write, error: errors.write))
         }
         return await withCheckedContinuation { continuation in
-            DispatchQueue.global().async { continuation.resume(returning: watch(pid, output.read, errors?.read ?? -1)) }
+            DispatchQueue.global().async { continuation.resume(returning: watch(pid, output.read, errors.read)) }
         }
     }
 

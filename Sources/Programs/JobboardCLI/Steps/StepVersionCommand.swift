@@ -27,11 +27,8 @@ struct StepVersionCommand: AsyncParsableCommand {
     @OptionGroup var board: BoardOptions
     @OptionGroup var cluster: ClusterOptions
 
-    func validate() throws {
-        try StepOptions.check(name, "a version's name", longest: BoardLimits().nameBytes - JobStep.versionPrefix.utf8.count)
-    }
-
     func run() async throws {
+        try claim.check(name, "a version's name", longest: BoardLimits().nameBytes - JobStep.versionPrefix.utf8.count)
         let step = JobStep.versionPrefix + name
         try await claim.withRun(board, cluster) { run in
             let folder = try run.requireFolder(for: "version")
@@ -52,7 +49,7 @@ struct StepVersionCommand: AsyncParsableCommand {
     private static func hasPassed(_ job: Job, in folder: RunFolder) -> Bool {
         let (steps, passed) = (job.stepList, folder.passed)
         // A step that this run has added says nothing about the earlier ones.
-        let replayed = passed.subtracting(folder.lines(of: .performed).map { Array($0.utf8) })
+        let replayed = passed.subtracting(folder.names(in: .performed))
         let own = steps.indices.filter { !steps[$0].isInternal && replayed.contains(Array(steps[$0].name.utf8)) }
         return steps.hasPassed(besides: passed, own: own)
             || ScriptRun.checkpointedNames(of: job).contains { (bytes: [UInt8]) -> Bool in

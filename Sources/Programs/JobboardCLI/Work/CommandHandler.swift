@@ -12,65 +12,104 @@ struct CommandHandler: Sendable {
     /// A command that runs longer is stopped, and counts as failed.
     let limit: Duration?
     let thread: CommandThread
-    /// Commands may finish after the worker has been told to end.
-    var drains = false
-    /// Only a strict worker has one.
-    var client: JobboardClient?
-    let advice = StrictAdvice()
+    let client: JobboardClient
+    let drain: Drain
 
+    /// Which commands may go on after the worker has been told to end.
+    enum Drain: Sendable {
+        /// Those that have asked for a step, so that their open steps are recorded.
+        case steps
+        case all, nothing
+    }
+
+    /// How long scripts have to end their open steps, unless `--drain` says otherwise.
+    static let stepDrain = Duration.seconds(30)
     /// How much later than a command the worker may get a signal that is sent to both.
     private static let signalDelay = Duration.milliseconds(500)
 
     /// - Throws: `CannotRun` if the command could not be started. Then nothing was done for the job, and it has not failed.
     func handle(_ claim: JobboardWorker.Context) async throws -> JobboardWorker.Verdict {
-        let folder = RunFolder.random(client == nil ? .plain : .strict)
+        let (folder, stop) = (RunFolder.random(for: claim.job), StopButton())
         defer { folder.remove() }
         let result: JobProcess.Result
         do {
             result = try await withGracefulShutdownHandler {
-                try await run(claim.job, worker: claim.worker, jobFile: Self.jobFile(claim, folder), in: folder)
+                try await run(claim.job, worker: claim.worker, jobFile: Self.jobFile(claim, folder), in: folder, stop: stop)
             } onGracefulShutdown: {
                 // No other worker could go on with a job that runs at most once.
-                if folder.isStrict, !claim.runsAtMostOnce { folder.closeToSteps() }
+                if !claim.runsAtMostOnce { folder.closeToSteps() }
+                if drain == .steps { stopUnlessInSteps(folder, stop) }
             }
         } catch let error as StartFailure {
             throw JobboardWorker.CannotRun(error.description, isPassing: error.isPassing)
         }
-        if folder.exists {
-            advice.give(folder.lines(of: .advice), for: claim.job.name)
+        let hasNotes = folder.exists
+        if hasNotes {
+            // The cluster may wait for the end of a run that has steps.
+            if folder.has(.asked) { claim.noteSteps() }
             await reportLateResult(notedIn: folder, claim)
         }
-        if await wasInterrupted(result) {
+        if await wasInterrupted(result, folder) {
             // Until it is shutting down, the worker would claim the job again.
             try? await gracefulShutdown()
-            // A success does not wait for the command's group. All commands are being stopped, so this wait is short.
+            // A success does not wait for the command's group, which is being stopped.
             if result.isSuccess { await thread.untilNoneIsLeft() }
             return .abandon()
         }
-        let noted: JobboardWorker.Verdict? = folder.exists ? try await Self.verdict(notedIn: folder, result, claim) : nil
-        let verdict = noted ?? verdict(result)
+        let noted: JobboardWorker.Verdict? = hasNotes ? try await verdict(notedIn: folder, result, claim) : nil
+        let verdict = noted ?? result.verdict(limit: limit)
         if case .abandon(_, let failure?) = verdict { Self.report(failure, of: claim) }
         return verdict
     }
 
-    func run(_ job: Job, worker: String, jobFile: String, in folder: RunFolder) async throws -> JobProcess.Result {
+    func run(
+        _ job: Job, worker: String, jobFile: String, in folder: RunFolder, stop: StopButton = StopButton()
+    ) async throws -> JobProcess.Result {
         var command = command
         command.environment += Self.environment(job, worker, jobFile, folder)
-        if let limit, folder.isStrict {
-            command.environment.append(Array("\(RunFolder.limitVariable)=\(limit.inMilliseconds)ms".utf8))
+        if let limit { command.environment.append(Array("\(RunFolder.limitVariable)=\(limit.inMilliseconds)ms".utf8)) }
+        return try await JobProcess(command: command, input: job.details, limit: limit, steps: folder, stop: stop, thread: thread)
+            .run()
+    }
+
+    private func stopUnlessInSteps(_ folder: RunFolder, _ stop: StopButton) {
+        guard folder.has(.asked) else {
+            stop.press()
+            return thread.look()
         }
-        let steps: RunFolder? = folder.isStrict ? folder : nil
-        return try await JobProcess(command: command, input: job.details, limit: limit, steps: steps, thread: thread).run()
+        let time = Self.stepDrain.defaultValueDescription
+        Console.report("draining: a script has \(time) to end its open steps; signal again to stop it", .info)
+    }
+
+    /// A cancelled child whose `consume` was refused has done its work, so its caller's `on_trash` has that to undo.
+    private func reportLateResult(notedIn folder: RunFolder, _ claim: JobboardWorker.Context) async {
+        guard claim.job.calledBy != nil, let result = folder.lines(of: .lateResult).first else { return }
+        let credential = scriptRun(claim, folder).credential
+        let command = WorkflowCommand.windUp(credential, steps: [], hasEnded: true, result: Array(result.utf8))
+        // This task is usually cancelled. The command is refused unless the job was trashed while this run had it.
+        _ = await Task { try? await client.perform(command) }.value
+    }
+
+    private func scriptRun(_ claim: JobboardWorker.Context, _ folder: RunFolder) -> ScriptRun {
+        ScriptRun(client: client, board: claim.job.board, id: claim.job.id, who: claim.worker, fence: claim.fence, folder: folder)
     }
 
     /// What the command's steps and consumes have decided. A script that has to wait is not done, however it exits.
-    private static func verdict(
+    private func verdict(
         notedIn folder: RunFolder, _ result: JobProcess.Result, _ claim: JobboardWorker.Context
     ) async throws -> JobboardWorker.Verdict? {
-        if folder.isStrict, let verdict = try strictVerdict(notedIn: folder) { return verdict }
+        if let reason = folder.lines(of: .trashed).first { throw JobboardWorker.Reject(reason) }
+        if let reason = folder.reasonToHold(after: result) {
+            do { try await scriptRun(claim, folder).markUnrecordedErrors(of: claim.job) } catch {
+                throw JobboardWorker.Suspend(delay: ScriptRun.postponement)
+            }
+            throw JobboardWorker.Suspend(holding: reason)
+        }
+        if let failure = folder.lines(of: .broken).first { return .abandon(failure: "a step command failed: \(failure)") }
+        if folder.has(.putOff) { throw JobboardWorker.Suspend(delay: .zero) }
         if let details = folder.lines(of: .continued).first {
-            let passed = folder.passed
-            let unread = Set(folder.lines(of: .unread).filter { !passed.contains(Array($0.utf8)) }).sorted()
+            let names = folder.names(in: .unread).subtracting(folder.passed)
+            let unread: [String] = names.map { String(decoding: $0, as: UTF8.self) }.sorted()
             throw JobboardWorker.Suspend(continuingWith: Array(details.utf8), unread: unread)
         }
         if let reason = folder.lines(of: .postponed).first {
@@ -81,17 +120,12 @@ struct CommandHandler: Sendable {
         let awaited = (racing + folder.lines(of: .awaited)).prefix(BoardLimits().stepsAtOnce)
         if !awaited.isEmpty { throw JobboardWorker.Suspend(wait: StepWait(Array(awaited), needsAll: racing.isEmpty)) }
         let isOfStep = result.end == .exited(ExitStatus.stepFailed.rawValue)
-        let unhandled = folder.lines(of: .unhandled)
         if isOfStep, let reason = folder.lines(of: .rejected).last {
-            await claim.report(unhandled: unhandled)
+            await claim.report(unhandled: folder.lines(of: .unhandled))
             throw JobboardWorker.Reject(reason)
         }
         if !result.isSuccess, let reason = folder.lines(of: .refused).last {
             throw JobboardWorker.Reject("the command has run, but its result or follow-ups were refused: \(reason)")
-        }
-        if !result.isSuccess, result.stopReason == nil, !isOfStep || unhandled.isEmpty {
-            // The script has given up, and its last steps may only have reported a child's failure.
-            await claim.report(unhandled: folder.lines(of: .failedChildren))
         }
         return nil
     }
@@ -112,9 +146,12 @@ struct CommandHandler: Sendable {
 
     /// Whether the command was ended together with the worker or its claim. The job has then neither failed nor succeeded: a
     /// command that cleans up may well exit with 0.
-    private func wasInterrupted(_ result: JobProcess.Result) async -> Bool {
+    private func wasInterrupted(_ result: JobProcess.Result, _ folder: RunFolder) async -> Bool {
         if let reason = result.stopReason { return reason == .interrupted }
-        guard StopSignals.hasEnded(result.end) else { return !drains && StopSignals.hasArrived }
+        guard StopSignals.hasEnded(result.end) else {
+            // Only with --drain has the user promised to signal the worker alone. What a step has noted holds in any case.
+            return drain != .all && StopSignals.hasArrived && !folder.hasEnding
+        }
         try? await cancelWhenGracefulShutdown { try await Task.sleep(for: Self.signalDelay) }
         return StopSignals.hasArrived
     }
@@ -140,10 +177,9 @@ struct CommandHandler: Sendable {
             "JOBBOARD_CHECKPOINT=\(String(decoding: job.checkpoint ?? [], as: UTF8.self))",
             "JOBBOARD_GROUP=\(job.group ?? "")", "JOBBOARD_CLAIMS=\(job.claims)", "JOBBOARD_FAILURES=\(job.failures)",
             "JOBBOARD_SCHEDULED_FOR=\(scheduledFor)", "TRACEPARENT=\(job.traceparent ?? "")",
-            "JOBBOARD_JOB_FILE=\(jobFile)", "\(RunFolder.variable)=\(folder.path)",
+            "JOBBOARD_JOB_FILE=\(jobFile)",
         ]
-        let mode: [String] = folder.isStrict ? ["\(RunFolder.modeVariable)=\(folder.mode.rawValue)"] : []
-        return (variables + mode).map { Array($0.utf8) }
+        return (variables + folder.variables).map { Array($0.utf8) }
     }
 
     /// The environment of this process, with what is needed to reach the cluster, and without the variables that are set for each
@@ -153,27 +189,11 @@ struct CommandHandler: Sendable {
             "JOBBOARD_JOB", "JOBBOARD_NAME", "JOBBOARD_FENCE", "JOBBOARD_BOARD", "JOBBOARD_WHO", "JOBBOARD_LAST_PROGRESS",
             "JOBBOARD_CHECKPOINT", "JOBBOARD_GROUP", "JOBBOARD_CLAIMS", "JOBBOARD_FAILURES", "JOBBOARD_SCHEDULED_FOR",
             "TRACEPARENT", "JOBBOARD_JOB_FILE", RunFolder.variable, ScriptRun.inStepVariable, ServiceManager.variable,
-            RunFolder.modeVariable, RunFolder.limitVariable,
+            RunFolder.modeVariable, RunFolder.startVariable, RunFolder.limitVariable,
         ]
         let own = names.map { Array("\($0)=".utf8) }
         return SystemText.environment(with: credentials.merging(["JOBBOARD_NODES": nodes]) { $1 }).filter { entry in
             !own.contains { entry.starts(with: $0) }
         }
-    }
-
-    func verdict(_ result: JobProcess.Result) -> JobboardWorker.Verdict {
-        if result.isSuccess { return .consume() }
-        return .abandon(failure: failure(result))
-    }
-
-    /// `exit 3` or `signal 9`, and the last lines that the command wrote to standard error.
-    func failure(_ result: JobProcess.Result) -> String {
-        let reason =
-            if result.stopReason == .ranTooLong, let limit {
-                "ran longer than \(limit.defaultValueDescription)"
-            } else {
-                result.end.text
-            }
-        return result.lastErrorLines.isEmpty ? reason : "\(reason): \(result.lastErrorLines)"
     }
 }

@@ -19,7 +19,7 @@ struct DeploymentCheck: Sendable {
 
     /// Ends this process if a script runs it in a check, and it might write.
     static func blockWrites() {
-        guard let folder = RunFolder.inherited, folder.mode == .check else { return }
+        guard let folder = RunFolder.inherited, folder.isCheck else { return }
         let typed = Array(CommandLine.arguments.dropFirst())
         let words = CommandWords(CommandWords.completed(typed, of: RootCommand.self), of: RootCommand.self).words
         guard !allowed.contains(words.first ?? ""), !allowed.contains(words.joined(separator: " ")) else { return }
@@ -56,12 +56,12 @@ struct DeploymentCheck: Sendable {
     }
 
     private func finding(for job: Job, _ json: [UInt8]) async throws -> String? {
-        let folder = RunFolder.random(.check)
+        let folder = RunFolder.random(for: job, isCheck: true)
         defer { folder.remove() }
         let result = try await handler.run(job, worker: "check", jobFile: try folder.save(json), in: folder)
-        var reason = folder.lines(of: .held).first
+        var reason = folder.reasonToHold(after: result)
         if reason == nil, !result.isSuccess, !folder.hasEnding || !folder.lines(of: .broken).isEmpty {
-            reason = Console.printable("it can't be checked, since the script failed with \(handler.failure(result))")
+            reason = Console.printable("it can't be checked, since the script failed with \(result.failure(limit: handler.limit))")
         }
         return reason.map { "\(job.id)\t\(Console.printable(job.name))\t\($0)\n" }
     }
@@ -78,7 +78,7 @@ private struct ListedJobs {
         guard let file else {
             for board in boards {
                 for try await job in client.jobs(states: [.unclaimed, .claimed], board: board)
-                where job.omittedSteps > 0 || !job.steps.isEmpty {
+                where job.omittedSteps > 0 || Self.needsCheck(job) {
                     links.append((job.id, board, job.name))
                 }
             }
@@ -109,6 +109,6 @@ private struct ListedJobs {
     }
 
     private static func needsCheck(_ job: Job) -> Bool {
-        (job.state == .unclaimed || job.state == .claimed) && !job.steps.isEmpty
+        (job.state == .unclaimed || job.state == .claimed) && (!job.steps.isEmpty || job.hasOwnSteps)
     }
 }

@@ -16,7 +16,7 @@ struct RunFolder: Sendable {
         case racing
         /// Why the job has to come back later.
         case postponed
-        /// Why running the job again can't help.
+        /// Why running the job again can't help, if the script passes the error on.
         case rejected
         /// Why the result or follow-ups of finished work can never be stored.
         case refused
@@ -24,21 +24,26 @@ struct RunFolder: Sendable {
         case passed
         /// Those of them whose commands it has run.
         case performed
-        /// The names of the waits that the job had passed with another signal.
-        case renamed
-        /// The failed children since which it has neither waited nor called.
-        case failedChildren
         /// The steps whose errors the last command has ended with.
         case unhandled
         /// The details with which the job starts again.
         case continued
         /// The waits whose signals it then gets again, unless the run has passed them.
         case unread
-        /// The steps whose commands have failed without a record.
-        case unrecorded
-        /// What has happened that strict would have prevented.
-        case advice
-        // The rest is for strict runs.
+        /// The script has asked for a step, a wait or a child.
+        case asked
+        /// The commands by which it has posted or signalled before that.
+        case posted
+        /// Why the job has to be trashed, whatever the script does next.
+        case trashed
+        /// Why a command was refused that another script may get right. It holds the job if the script then fails.
+        case misused
+        /// The same for the error of a step, in a job with unrecorded errors.
+        case unexpected
+        /// In such a job: the steps that the run has passed before its first step in the background.
+        case sequential
+        /// It has had a step in the background.
+        case concurrent
         /// Why the job has to be held.
         case held
         /// Why a step command has failed without an outcome.
@@ -57,30 +62,42 @@ struct RunFolder: Sendable {
         case lateResult
     }
 
-    enum Mode: String {
-        case plain = ""
-        case strict, check
+    /// The steps that the job had when the run began.
+    enum Start: String {
+        case noSteps = ""
+        case steps
+        case unrecordedErrors = "unrecorded-errors"
     }
 
     static let variable = "JOBBOARD_RUN_FOLDER"
     static let modeVariable = "JOBBOARD_RUN_MODE"
-    /// The `--max-run` of a strict worker, which is the default of its steps.
+    static let startVariable = "JOBBOARD_RUN_START"
+    /// The worker's `--max-run`, which is the default of its steps.
     static let limitVariable = "JOBBOARD_RUN_LIMIT"
-    private static let endings: [Note] = [.awaited, .racing, .postponed, .continued, .held, .broken, .putOff]
+    private static let endings: [Note] = [.awaited, .racing, .postponed, .continued, .held, .trashed, .broken, .putOff]
     private static let parent = FileManager.default.temporaryDirectory.path
 
     let path: String
-    let mode: Mode
+    let start: Start
+    /// The run belongs to `jobboard work --check`.
+    let isCheck: Bool
 
-    var isStrict: Bool { mode != .plain }
+    static func random(for job: Job, isCheck: Bool = false) -> RunFolder {
+        let start: Start = job.hasUnrecordedErrors ? .unrecordedErrors : job.hasOwnSteps ? .steps : .noSteps
+        return RunFolder(path: "\(parent)/jobboard-run-\(JobID.random())", start: start, isCheck: isCheck)
+    }
 
-    static func random(_ mode: Mode) -> RunFolder { RunFolder(path: "\(parent)/jobboard-run-\(JobID.random())", mode: mode) }
+    /// What a command needs to get this folder as `inherited`.
+    var variables: [String] {
+        ["\(Self.variable)=\(path)", "\(Self.startVariable)=\(start.rawValue)"] + (isCheck ? ["\(Self.modeVariable)=check"] : [])
+    }
 
     /// That of this process's run.
     static var inherited: RunFolder? {
         let environment = ProcessInfo.processInfo.environment
         guard let path = environment[variable], !path.isEmpty else { return nil }
-        return RunFolder(path: path, mode: Mode(rawValue: environment[modeVariable, default: ""]) ?? .plain)
+        let start = Start(rawValue: environment[startVariable, default: ""]) ?? .noSteps
+        return RunFolder(path: path, start: start, isCheck: environment[modeVariable] == "check")
     }
 
     /// That of this process's run, if the claim is the run's own.
@@ -88,7 +105,7 @@ struct RunFolder: Sendable {
         let environment = ProcessInfo.processInfo.environment
         guard let folder: RunFolder = inherited else { return nil }
         // No claim is within reach of a check.
-        if folder.mode == .check { return folder }
+        if folder.isCheck { return folder }
         if let fence, environment["JOBBOARD_FENCE"] != "\(fence)" { return nil }
         return environment["JOBBOARD_JOB"] == "\(job)" ? folder : nil
     }
@@ -117,14 +134,17 @@ struct RunFolder: Sendable {
 
     func clear(_ note: Note) { unlink(path(of: note)) }
 
-    func advise(_ text: String) { try? add([text], to: .advice) }
+    func has(_ note: Note) -> Bool { access(path(of: note), F_OK) == 0 }
 
     func lines(of note: Note) -> [String] {
         let bytes = FileManager.default.contents(atPath: path(of: note)).map { [UInt8]($0) } ?? []
         return bytes.split(separator: 0x0a).map { String(decoding: $0, as: UTF8.self) }
     }
 
-    var passed: Set<[UInt8]> { Set(lines(of: .passed).map { Array($0.utf8) }) }
+    /// As bytes, since names that only look the same are different steps.
+    func names(in note: Note) -> Set<[UInt8]> { Set(lines(of: note).map { Array($0.utf8) }) }
+
+    var passed: Set<[UInt8]> { names(in: .passed) }
 
     /// Whether a step has told the script to end.
     var hasEnding: Bool { Self.endings.contains { !lines(of: $0).isEmpty } }

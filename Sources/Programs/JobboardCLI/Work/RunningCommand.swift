@@ -46,7 +46,7 @@ struct RunningCommand {
 
     private enum Phase: Equatable {
         case running
-        /// The command's process has exited, but a step of its strict run is still open.
+        /// The command's process has exited, but a step of its run is still open.
         case lingering
         /// The command's process was reaped, and its result waits for the rest of the group.
         case ended(JobProcess.Result)

@@ -16,7 +16,7 @@ struct WorkCommand: AsyncParsableCommand {
             job; any other is a failure. If the claim is lost, the command gets SIGTERM, and SIGKILL five seconds later.
 
             On SIGTERM or SIGINT, the worker stops its commands in the same way, and abandons their jobs without a failure. \
-            Use --strict for workflows. --check runs the code between steps, but no step.
+            Open steps of a script may end first. --check runs the code between steps, but no step.
 
             Examples:
               jobboard work --who worker-1 -- ./resize.sh
@@ -32,16 +32,13 @@ struct WorkCommand: AsyncParsableCommand {
             variable: "JOBBOARD_WHO"))
     var who: String?
 
-    @Flag(help: "Follow the rules of strict apps. It needs format 6.")
-    var strict = false
-
-    @Flag(help: "Never start a job's command twice: trash the job if it fails or its outcome is unknown. It needs format 6.")
+    @Flag(help: "Never start a job's command twice: trash the job if it fails or its outcome is unknown.")
     var atMostOnce = false
 
     @Flag(help: "Claim from the boards in the order given: from a later one only what the earlier ones lack.")
     var inOrder = false
 
-    @Flag(help: "Claim nothing: replay the unfinished jobs that have steps, and print those that --strict would hold.")
+    @Flag(help: "Claim nothing: replay the unfinished jobs that have steps, and print those that the script would hold.")
     var check = false
 
     @Option(
@@ -72,7 +69,7 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Stop commands that run longer than this, as a failure. With --strict, it limits each step and the code between two.",
+            "Stop commands that run longer than this, as a failure. In a workflow, it limits each step and the code between two.",
             valueName: "duration",
             variable: "JOBBOARD_WORK_MAX_RUN"))
     var maxRun: Duration?
@@ -80,12 +77,15 @@ struct WorkCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             "After a signal, let running commands finish for this long. Send the signal to the worker only. "
-                + "Default with --strict: 30s.",
+                + "Default: only open steps may end, for 30s.",
             valueName: "duration", variable: "JOBBOARD_WORK_DRAIN"))
     var drain: Duration?
 
     @Flag(help: "Run nothing: consume each job as soon as it is claimed. For trying things out.")
     var justConsume = false
+
+    @Flag(name: .customLong("strict"), help: "Has no effect.")
+    var ignoredFlag = false
 
     @Option(
         help: ArgumentHelp("With --just-consume: append a line for each job consumed.", valueName: "file", visibility: .hidden))
@@ -109,13 +109,12 @@ struct WorkCommand: AsyncParsableCommand {
     private var sources: [(board: String, name: String?)] {
         boards.flatMap { board in names.isEmpty ? [(board, nil)] : names.map { (board, $0) } }
     }
-    private var drainTime: Duration { drain ?? (strict ? .seconds(30) : .zero) }
-    private var drains: Bool { drainTime > .zero }
+    private var drained: CommandHandler.Drain { drain.map { $0 > .zero ? .all : .nothing } ?? .steps }
     private var owner: String { who ?? "" }
 
     func validate() throws {
         if who == nil, !check { throw ValidationError("Missing expected argument '--who <name>'") }
-        if justConsume, strict || check { throw ValidationError("--strict and --check can't be combined with --just-consume") }
+        if justConsume, check { throw ValidationError("--check can't be combined with --just-consume") }
         if justConsume, atMostOnce || inOrder {
             throw ValidationError("--at-most-once and --in-order can't be combined with --just-consume")
         }
@@ -125,14 +124,15 @@ struct WorkCommand: AsyncParsableCommand {
         if let maxRun, maxRun <= .zero { throw ValidationError("--max-run must be greater than 0") }
         if sources.count > 64 { throw ValidationError("the number of boards times the number of names must be at most 64") }
         if record != nil, !justConsume { throw ValidationError("--record requires --just-consume") }
-        if !(1...1000).contains(concurrency), !hasLegacyConcurrency { throw ValidationError("-n must be from 1 to 1000") }
+        if !(1...1000).contains(concurrency) { throw ValidationError("-n must be from 1 to 1000") }
+        if lease < .seconds(1) || lease > .seconds(86_400) { throw ValidationError("--lease must be from 1s to 24h") }
     }
 
     func run() async throws {
         LogFormat.current = log.logFormat
         // If SIGCHLD is ignored, the system does not keep exit statuses. The parent process may have left it ignored.
         signal(SIGCHLD, SIG_DFL)
-        let ignoresHangup = Hangup.isIgnored
+        let ignoresHangup = IgnoredSignal.hangup
         let words = SystemText.lastArguments(command)
         if let program = words.first, Spawn.find(program) == nil {
             throw CommandFailure.usage("can't run \(command[0]): not found or not executable")
@@ -160,7 +160,7 @@ struct WorkCommand: AsyncParsableCommand {
                 environment: CommandHandler.environment(nodes: nodes, credentials: credentials.variables),
                 diesWithThread: true,
                 ignoresHangup: ignoresHangup),
-            limit: maxRun, thread: thread, drains: drains, client: strict ? client : nil)
+            limit: maxRun, thread: thread, client: client, drain: drained)
         if check { return try await runCheck(handler, client) }
         let signals = try StopSignals(ignoringHangup: ignoresHangup, first: announceDrain, again: thread.stopAll)
         defer { withExtendedLifetime(signals) {} }
@@ -200,8 +200,7 @@ struct WorkCommand: AsyncParsableCommand {
     }
 
     @Sendable private func announceDrain() {
-        guard drains else { return }
-        let time = drainTime.defaultValueDescription
+        guard drained == .all, let time = drain?.defaultValueDescription else { return }
         Console.report("draining: running jobs have \(time) to finish; signal again to stop them", .info)
     }
 
@@ -219,14 +218,15 @@ struct WorkCommand: AsyncParsableCommand {
         configuration.runsScripts = true
         configuration.otherBoards = Array(boards.dropFirst())
         configuration.inOrder = inOrder
-        configuration.concurrency = min(concurrency, 1000)
-        configuration.lease = Self.sessionTime(forLease: lease)
-        configuration.shutdown = drains ? .finish(within: drainTime) : .cancel
+        configuration.concurrency = concurrency
+        configuration.lease = lease
+        configuration.shutdown = drained == .nothing ? .cancel : .finish(within: drain ?? CommandHandler.stepDrain)
         if let idle { configuration.isBusy = { $0 ? idle.began() : idle.ended() } }
         let worker = JobboardWorker(board: client, name: owner, configuration: configuration, logger: logger)
         let gate = GroupGate(client: client) { try await worker.claims() }
         let gated: JobboardWorker.Handler = { [atMostOnce] claim in
             try await gate.admit(claim.job) {
+                if handler.drain != .all, Task.isShuttingDownGracefully { throw JobboardWorker.Suspend(delay: .zero) }
                 if atMostOnce { try await claim.makeLastClaim() }
                 return try await handler.handle(claim)
             }

@@ -4,7 +4,7 @@ import Testing
 
 @testable import JobboardCLI
 
-@Suite struct StrictListTests {
+@Suite struct StepListFitTests {
     @Test func `an empty call-all may share its name with a step, or with an earlier list`() {
         let steps = StepList([JobStep("x", .value, startedOn: .now), JobStep("y[0]", .child, startedOn: .now)])
         #expect(steps.misfit(ofCalls: [], under: "x", passed: []) == nil)

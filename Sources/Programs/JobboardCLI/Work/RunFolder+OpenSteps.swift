@@ -2,7 +2,7 @@ import CommandSupport
 import Dispatch
 import Glibc
 
-/// How the worker of a strict run learns when its steps begin and end. Each `step` command holds a shared lock, which even its
+/// How the worker learns when the steps of a run begin and end. Each `step` command holds a shared lock, which even its
 /// crash releases.
 extension RunFolder {
     /// The lock lasts as long as this process.

@@ -1,7 +1,7 @@
 import BoardRules
 import Jobboard
 
-/// Whether a strict script fits the steps that its job has recorded. `passed`: the steps that the run has got the outcomes of.
+/// Whether a script fits the steps that its job has recorded. `passed`: the steps that the run has got the outcomes of.
 extension StepList {
     /// What a command records under its name.
     enum Shape: String {

@@ -1,0 +1,54 @@
+import CommandSupport
+
+/// The rules for posts and signals outside steps, which would be repeated whenever the job resumes.
+extension RunFolder {
+    /// Before a post or a signal. A script that has no steps may send those freely.
+    static func requireStep(for command: String) throws(CommandFailure) {
+        guard let folder = inherited, SystemText.variable(ScriptRun.inStepVariable) != SystemText.variable("JOBBOARD_JOB")
+        else { return }
+        try folder.requireNoEnding()
+        guard folder.start == .noSteps, !folder.has(.asked) else {
+            let reason = "'jobboard \(command)' outside a step would be repeated; \(remedy(for: command))"
+            throw folder.refuse(CommandFailure(.stepFailed, code: "failed", reason))
+        }
+        if folder.isCheck { throw folder.unwind(.putOff, "check") }
+        // Such a script needs no temporary folder, and without one it can't begin a step either.
+        try? folder.add([command], to: .posted)
+    }
+
+    /// Before a step, a wait or a child.
+    func ask(for step: String) throws(CommandFailure) {
+        if let command = lines(of: .posted).first {
+            let reason =
+                "'jobboard \(command)' before the first step, '\(step)', would be repeated; \(Self.remedy(for: command))"
+            try add([reason], to: .trashed)
+            throw CommandFailure(.stepFailed, code: "failed", reason)
+        }
+        if !has(.asked) { try add([step], to: .asked) }
+    }
+
+    /// Refuses a command that the script should not have. Earlier runs of a job with unrecorded errors may have got past it,
+    /// so its script must not catch the refusal.
+    func refuse(_ failure: CommandFailure) -> CommandFailure {
+        do { try add([failure.message], to: start == .unrecordedErrors ? .held : .misused) } catch { return error }
+        return failure
+    }
+
+    /// Why the job has to be held after a run that has ended like this; nil if it needn't.
+    func reasonToHold(after result: JobProcess.Result) -> String? {
+        if let reason = lines(of: .held).first { return reason }
+        guard !result.isSuccess, !hasEnding else { return nil }
+        let hasSteps = start != .noSteps || has(.performed) || has(.passed)
+        return (hasSteps ? lines(of: .misused).last : nil) ?? lines(of: .unexpected).last
+    }
+
+    /// Tells the script to end, and the worker why.
+    func unwind(_ note: Note, _ line: String) -> CommandFailure {
+        do { try add([line], to: note) } catch { return error }
+        return CommandFailure(.suspended, code: "", "")
+    }
+
+    private static func remedy(for command: String) -> String {
+        "use 'jobboard step run NAME -- jobboard \(command) ...', or 'jobboard consume --post' for a follow-up"
+    }
+}
