@@ -45,15 +45,14 @@ import WireFormat
     @Test(arguments: [1, 2, 3, 7])
     func `UTF-16 is converted however it is split`(pieceBytes: Int) throws {
         let text = "{\"é\": \"😀\"}"
-        for mark in ["", "\u{feff}"] {
-            let bytes = (mark + text).utf16.flatMap { [UInt8($0 & 0xff), UInt8($0 >> 8)] }
-            var (decoder, result) = (TextDecoder(), [UInt8]())
-            for start in stride(from: 0, to: bytes.count, by: pieceBytes) {
-                result += try decoder.decode(Array(bytes[start...].prefix(pieceBytes)), isLast: false)
-            }
-            #expect(try result + decoder.decode([], isLast: true) == Array(text.utf8))
-            #expect(throws: WireError.self) { try TextDecoder.utf8(bytes.dropLast()) }
+        let bytes = ("\u{feff}" + text).utf16.flatMap { [UInt8($0 & 0xff), UInt8($0 >> 8)] }
+        var (decoder, result) = (TextDecoder(), [UInt8]())
+        for start in stride(from: 0, to: bytes.count, by: pieceBytes) {
+            result += try decoder.decode(Array(bytes[start...].prefix(pieceBytes)), isLast: false)
         }
+        #expect(try result + decoder.decode([], isLast: true) == Array(text.utf8))
+        #expect(throws: WireError.self) { try TextDecoder.utf8(bytes.dropLast()) }
+        #expect(throws: WireError.self) { try TextDecoder.utf8(Array(bytes.dropFirst(2))) }
     }
 
     @Test func `comments and trailing commas go, and strings stay`() {

@@ -46,7 +46,8 @@ def test_every_form_of_a_job_file_gives_the_same_jobs(shell, client, kind):
     ]
     for encoding, end in forms:
         options = ["--encoding", "windows-1252"] * (encoding == "cp1252")
-        shell("post", "--from", "-", *options, stdin=TEXTS[kind].replace("\n", end).encode(encoding))
+        mark = "\ufeff" * (encoding == "utf-16-be")
+        shell("post", "--from", "-", *options, stdin=(mark + TEXTS[kind].replace("\n", end)).encode(encoding))
     found = [(job.name, job.priority, job.details) for job in client.jobs()]
     assert found == [("é", "HIGH", JOBS[0]["details"])] * len(forms) + [("two", "NORMAL", JOBS[1]["details"])] * len(forms)
 

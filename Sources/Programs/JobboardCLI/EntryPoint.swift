@@ -7,7 +7,6 @@ enum EntryPoint {
         // This must come first: it may replace the process's image, and with it threads, open files and signal handlers.
         if let name = CommandLine.arguments.dropFirst().first, AllocatorTuning.commands.contains(name) { AllocatorTuning.apply() }
         DeploymentCheck.blockWrites()
-        LegacyLabCommands.forward()
         CommandMain<RootCommand>.run()
     }
 }

@@ -1,7 +1,7 @@
 /// Converts a file or a body to UTF-8 without a byte order mark, piece by piece.
 ///
-/// UTF-16 and UTF-32 are recognised by their mark or their zero bytes. Anything else passes unchanged, for its reader to check:
-/// a legacy code page can't be told from another one, so the user has to name it.
+/// UTF-16 and UTF-32 are recognised by their mark. Anything else passes unchanged, for its reader to check: one code page
+/// can't be told from another, so the user has to name it.
 package struct TextDecoder: Sendable {
     package enum Encoding: Sendable, Equatable {
         case utf8, windows1252
@@ -73,13 +73,10 @@ package struct TextDecoder: Sendable {
             throw WireError("this is a workbook or an archive, not text; save the sheet as CSV")
         }
         if bytes.starts(with: [0x1f, 0x8b]) { throw WireError("this is compressed with gzip; decompress it first") }
-        return switch bytes.prefix(4).map({ $0 == 0 }) {
-        case [false, true, true, true]: .wide(bytes: 4, isBigEndian: false)
-        case [true, true, true, false]: .wide(bytes: 4, isBigEndian: true)
-        case [false, true], [false, true, false, true]: .wide(bytes: 2, isBigEndian: false)
-        case [true, false], [true, false, true, false]: .wide(bytes: 2, isBigEndian: true)
-        default: fallback
+        if bytes.prefix(4).contains(0) || bytes.prefix(while: { $0 != 0x0a }).contains(0) {
+            throw WireError("the text has zero bytes; save it as UTF-8, or as UTF-16 or UTF-32 with a byte order mark")
         }
+        return fallback
     }
 
     private mutating func convert(_ bytes: [UInt8], _ width: Int, _ isBigEndian: Bool, isLast: Bool) throws(WireError) -> [UInt8]

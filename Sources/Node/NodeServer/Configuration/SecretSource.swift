@@ -29,6 +29,22 @@ package enum SecretSource: Sendable, Equatable {
         }
     }
 
+    /// A short `secret`, or one in a cluster file that is not private. A node reports these, and starts all the same: changing
+    /// the secret of one node would split its cluster. A `secret_file` has none, since `read` refuses them.
+    package var weaknesses: [String] {
+        guard case .text(let secret, let file) = self else { return [] }
+        var found: [String] = []
+        if let refusal = ClusterSecret.refusal(of: secret) {
+            found.append("\(file.map { "\($0): " } ?? "")\"secret\" \(refusal)")
+        }
+        do throws(ConfigurationError) {
+            if let file { _ = try PrivateFile.read(file, as: "the file with the \"secret\"") }
+        } catch {
+            found.append(error.description)
+        }
+        return found
+    }
+
     /// Names the characters of the secret that people can't see, and that may make it differ from the other nodes'.
     package var invisiblePart: String? {
         guard let scalars = try? read().unicodeScalars, let first = scalars.first, let last = scalars.last else { return nil }

@@ -102,7 +102,7 @@ struct BenchCommand: AsyncParsableCommand {
             if !(1...1000).contains(failover) { throw ValidationError("--failover must be from 1 to 1000") }
             if localNodes ?? 1 < 3 { throw ValidationError("--failover kills nodes, so it needs --local-nodes 3 or 5") }
             if beside != nil { throw ValidationError("--failover can't be used with --beside") }
-            if ![.cycle, .life].contains(mode) || held > 0 || jobs != nil || repetitions > 1 || seconds != nil || warmUp != nil {
+            if mode != .cycle || held > 0 || jobs != nil || repetitions > 1 || seconds != nil || warmUp != nil {
                 throw ValidationError("--failover can't be used with --mode, --held, --jobs, --repeat, --seconds or --warm-up")
             }
         }

@@ -16,16 +16,11 @@ enum BenchMode: String, ExpressibleByArgument, CaseIterable, Sendable {
     case staleRead = "stale-read"
     /// Like `cycle`, with watchers that receive an event for each post.
     case watch
-    /// Deprecated: the name of `cycle` in 8e58e42.
-    case life
-
-    /// The modes that the help lists.
-    static let allCases: [BenchMode] = [.cycle, .claimNext, .batch, .post, .read, .staleRead, .watch]
 
     /// The operations that are timed, in their order.
     var operations: [String] {
         switch self {
-        case .cycle, .life, .batch: ["post", "claim", "consume"]
+        case .cycle, .batch: ["post", "claim", "consume"]
         case .claimNext: ["post", "claim next", "consume"]
         case .post: ["post"]
         case .read, .staleRead: ["read"]
@@ -37,7 +32,7 @@ enum BenchMode: String, ExpressibleByArgument, CaseIterable, Sendable {
     var unit: String {
         switch self {
         case .read, .staleRead: "reads"
-        case .cycle, .life, .claimNext, .batch, .post, .watch: "jobs"
+        case .cycle, .claimNext, .batch, .post, .watch: "jobs"
         }
     }
 }
@@ -48,7 +43,7 @@ extension BenchMode {
         switch self {
         case .read, .staleRead: 0
         case .post: 1
-        case .cycle, .life, .claimNext, .watch: 3
+        case .cycle, .claimNext, .watch: 3
         // One post and one claim for all of them, and a consume each.
         case .batch: 1 + 2 / Double(batch)
         }

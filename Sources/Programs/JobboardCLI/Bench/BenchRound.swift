@@ -43,7 +43,7 @@ struct BenchRound: Sendable {
     func run(_ random: inout SplitMix64, _ done: inout Done) async throws {
         done.begin()
         switch mode {
-        case .cycle, .life, .watch:
+        case .cycle, .watch:
             let id = try await post(&random, &done)
             let fence = try await client.claim(id, worker: who).fence
             done.ended(1)

@@ -27,7 +27,7 @@ struct AbandonCommand: AsyncParsableCommand, JobCommand {
     @Option(help: ArgumentHelp("Delay before the job can be claimed again.", valueName: "duration"))
     var delay: Duration?
 
-    @Flag(help: "The job's work has not begun, so the claim is not counted. Ignored before format 4.")
+    @Flag(help: "The job's work has not begun, so the claim is not counted.")
     var unstarted = false
 
     @OptionGroup var idempotency: IdempotencyOptions
@@ -40,13 +40,11 @@ struct AbandonCommand: AsyncParsableCommand, JobCommand {
     }
 
     func run() async throws {
-        let job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
+        let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
             let (id, who, fence) = (credential.job, credential.who, credential.fence)
-            let job =
-                try await unstarted
+            return try await unstarted
                 ? $0.abandonUnstarted(id, worker: who, fence: fence, delay: delay)
                 : $0.abandon(id, worker: who, fence: fence, delay: delay, failure: failure)
-            return await job.withLegacyBody(from: $0, key: idempotency.key, output.format)
         }
         try JobPrinter.printOne(job, output.format)
     }

@@ -58,7 +58,7 @@ struct ClaimCommand: AsyncParsableCommand, JobCommand {
 
     func run() async throws {
         if let job {
-            let claimed = try await cluster.withClient(finding: job, board: board.board, key: idempotency.key) { client in
+            let claimed = try await cluster.withClient(board: board.board, key: idempotency.key) { client in
                 try await JobHints.explaining(nil, job, as: who, client) {
                     try await client.claim(job, worker: who, lease: lease)
                 }

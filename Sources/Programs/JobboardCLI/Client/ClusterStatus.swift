@@ -17,8 +17,6 @@ enum ClusterStatus {
         var node: UInt64?
         /// The digest of its boards and the entry after which it was computed; nil if that was not asked for.
         var digest: (index: UInt64, digest: UInt64)?
-        /// Deprecated: see `LegacyDigest`.
-        var legacyDigest: UInt64?
         /// The node can't be reached from here, but answers the leader. If it is the leader, its status was relayed.
         var isHidden = false
 
@@ -275,7 +273,7 @@ enum ClusterStatus {
         if report.isHidden { writer.field("in_contact_with_leader", true) }
         writer.key("status")
         if let status = report.status {
-            writer.raw(LegacyJSON.status(status, digest: report.legacyDigest))
+            writer.write(status)
         } else {
             writer.null()
         }

@@ -61,17 +61,16 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
         let followUps = try followUps()
         let job: Job
         do {
-            job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
+            job = try await cluster.withClient(board: board.board, key: idempotency.key) {
                 try await $0.consume(
                     credential.job, worker: credential.who, fence: credential.fence, resultJSON: json, followUps: followUps
                 )
-                .withLegacyBody(from: $0, key: idempotency.key, output.format)
             }
         } catch let error as JobboardError where error.code == .notClaimed && folder != nil {
             try folder?.add([json.map { String(decoding: JSONSyntax.compacted($0), as: UTF8.self) } ?? "null"], to: .lateResult)
             throw error
         } catch var error as JobboardError where error.code == .notClaimed && credential.fence == nil {
-            let advice: String? = try? await cluster.withClient(finding: credential.job, board: board.board) { client in
+            let advice: String? = try? await cluster.withClient(board: board.board) { client in
                 try await JobHints.wayToConsume(client.job(credential.job, timeout: .seconds(1)), as: credential.who)
             }
             error.message += advice ?? ""

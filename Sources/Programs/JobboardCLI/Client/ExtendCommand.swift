@@ -48,12 +48,11 @@ struct ExtendCommand: AsyncParsableCommand, JobCommand {
     func run() async throws {
         let json = try progress.map { text throws(CommandFailure) in try JSONArgument.read(text, option: "--progress") }
         let saved = try checkpoint.map { text throws(CommandFailure) in try JSONArgument.read(text, option: "--checkpoint") }
-        let job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
+        let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
             try await $0.extend(
                 credential.job, worker: credential.who, fence: credential.fence, lease: lease, progressJSON: json,
                 checkpoint: saved == Array("null".utf8) ? nil : saved
             )
-            .withLegacyBody(from: $0, key: idempotency.key, output.format)
         }
         try JobPrinter.printOne(job, output.format)
         if let note = Self.note(lease: lease, session: job.session) { Console.note(note) }

@@ -29,7 +29,7 @@ struct OwnerCommand: AsyncParsableCommand, JobCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let owner = try await cluster.withClient(finding: job, board: board.board, stale: stale) {
+        let owner = try await cluster.withClient(board: board.board) {
             try await $0.owner(of: job, consistency: stale ? .stale : .linearizable)
         }
         try output.print(owner.map { [$0] } ?? []) { $0.field("owner", owner) }

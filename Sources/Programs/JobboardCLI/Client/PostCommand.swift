@@ -87,7 +87,7 @@ struct PostCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("With --from: skip this many jobs, to continue after an error.", valueName: "number"))
     var skip = 0
 
-    @Option(help: ArgumentHelp("With --from: windows-1252 or latin1. UTF-8, UTF-16 and UTF-32 are detected.", valueName: "name"))
+    @Option(help: ArgumentHelp("With --from: windows-1252 or latin1. UTF-16 and UTF-32 need a byte order mark.", valueName: "name"))
     var encoding: String?
 
     @Flag(
@@ -141,9 +141,8 @@ struct PostCommand: AsyncParsableCommand {
                     refused: refused, printer: printer, encoding: encoding.flatMap(TextDecoder.Encoding.init) ?? .utf8,
                     rules: RowRules(name: name, isAllDetails: asDetails, defaults: defaults), skipped: skip)
                 if keepState {
-                    // Nodes of 0.1.0 have no roles to tell.
                     let trashing = AccessRule("keep posted jobs in the trash", .admin, .callersBoards)
-                    posting.trashRefusal = try? await client.grant().refusal(of: trashing)
+                    posting.trashRefusal = try await client.grant().refusal(of: trashing)
                     posting.trash = { try await client.trashUnlessGone($0.id, because: $1, board: $0.board) }
                     posting.workflows = ListedWorkflows(client: client, overridesBoard: overridesBoard)
                 }
@@ -186,7 +185,6 @@ struct PostCommand: AsyncParsableCommand {
 
     private func newJob() throws -> NewJob {
         var job = try fields.newJob(named: name ?? "", id: uuid)
-        if uuid == nil { job.generate(job.id.ofPlainPost) }
         job.book = book
         job.key = key
         switch keyUntil {

@@ -36,7 +36,7 @@ struct ShowCommand: AsyncParsableCommand, JobCommand {
     }
 
     func run() async throws {
-        let found = try await cluster.withClient(finding: job, board: board.board, stale: stale) {
+        let found = try await cluster.withClient(board: board.board) {
             try await stored ? $0.storedJob(job) : $0.job(job, consistency: stale ? .stale : .linearizable)
         }
         if output.format == .table {

@@ -39,8 +39,7 @@ struct StatusCommand: AsyncParsableCommand {
         let (addresses, _) = try cluster.addresses()
         let reports = try await cluster.withClient { client in
             let timeout = min(cluster.timeout, .seconds(3))
-            var found = await ClusterStatus.survey(addresses, through: client, timeout: timeout)
-            if isJSON { found = await LegacyDigest.add(to: found, through: client, timeout: timeout) }
+            let found = await ClusterStatus.survey(addresses, through: client, timeout: timeout)
             return digest ? await ClusterStatus.askDigests(found, through: client, timeout: cluster.timeout) : found
         }
         try Console.write(text(of: reports))
@@ -49,11 +48,9 @@ struct StatusCommand: AsyncParsableCommand {
         if let failure = ClusterStatus.failure(reports) { throw failure }
     }
 
-    private var isJSON: Bool { !metrics && (output.format == .json || output.format == .jsonl) }
-
     private func text(of reports: [ClusterStatus.Report]) -> String {
         if metrics {
-            return LegacyMetrics.added(to: ClusterMetrics.text(reports.map { .init(address: $0.address, status: $0.status) }))
+            return ClusterMetrics.text(reports.map { .init(address: $0.address, status: $0.status) })
         }
         return switch output.format {
         case .table: ClusterStatus.table(reports)

@@ -28,7 +28,7 @@ struct WaitCommand: AsyncParsableCommand, JobCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let ended = try await cluster.withClient(finding: job, board: board.board) { try await wait($0) }
+        let ended = try await cluster.withClient(board: board.board) { try await wait($0) }
         guard let ended else { throw CommandFailure(.nothingToClaim, code: "not_finished", "job \(job) has not finished") }
         try JobPrinter.printOne(ended, output.format)
         guard ended.state == .trashed else { return }

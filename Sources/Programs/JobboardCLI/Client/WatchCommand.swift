@@ -39,7 +39,7 @@ struct WatchCommand: AsyncParsableCommand {
         let (watch, filter) = (self, try filter.read())
         _ = try await Interruption.cancelling {
             try await watch.cluster.withClient(board: watch.board.board) { client in
-                var printer = EventPrinter(watch.output.output ?? .jsonl, withLegacyKeys: true)
+                var printer = EventPrinter(watch.output.output ?? .jsonl)
                 do {
                     for try await event in watch.events(of: client, filter) {
                         try printer.add(event)

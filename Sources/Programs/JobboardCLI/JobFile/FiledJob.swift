@@ -38,7 +38,7 @@ struct FiledJob: Sendable {
     /// The job gets its uuid here, so that repeating its post can't create a second one.
     init(_ value: JSONValue, of text: [UInt8], name: String?) throws(JobboardError) {
         func member(_ name: String) -> JSONValue? { value.members?.first { $0.name == name && !$0.value.isNull }?.value }
-        job = try NewJobJSON.read(value, of: text, otherwise: .random().ofPlainPost, name: name)
+        job = try NewJobJSON.read(value, of: text, otherwise: .random(), name: name)
         if let name, !job.name.hasSameBytes(as: name) {
             throw JobboardError(.invalidArgument, "\"name\" must be \"\(name)\", as on the command line")
         }

@@ -10,7 +10,7 @@ struct RowRules: Sendable {
     }
 
     private static let optionKeys = Set(JobField.inputs.map(\.key) + ["board"])
-    /// Keys that jobs have gained since 0.4.0 are left out, since users' rows may have them as data.
+    /// Without the keys that users' rows may well have as data.
     private static let knownKeys = Set(JobField.all.map(\.key)).subtracting([
         "steps_version", "overcome_failures", "lost_signals", "warnings", "may_be_outdated", "claimed_on", "strict", "held",
     ])

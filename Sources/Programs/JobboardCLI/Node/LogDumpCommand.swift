@@ -47,7 +47,7 @@ struct LogDumpCommand: AsyncParsableCommand {
         let log = try LogReplay(folder: folder)
         let last = min(all ? .max : through ?? log.commit, to ?? .max)
         let first = from ?? 0
-        var printer = EventPrinter(output.output ?? .jsonl, withLegacyKeys: true)
+        var printer = EventPrinter(output.output ?? .jsonl)
         var isMarked = through != nil
         let summary = try log.replay(through: last) { entry, events in
             if entry >= first, entry > log.commit, !isMarked {

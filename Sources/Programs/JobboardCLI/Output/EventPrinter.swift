@@ -12,14 +12,10 @@ struct EventPrinter {
     ]
 
     private let format: OutputFormat
-    private let hasLegacyKeys: Bool
     private var pending: [UInt8] = []
     private var isFirst = true
 
-    init(_ format: OutputFormat, withLegacyKeys: Bool = false) {
-        self.format = format
-        hasLegacyKeys = withLegacyKeys
-    }
+    init(_ format: OutputFormat) { self.format = format }
 
     /// The event may be printed later, together with others; see `flush`.
     mutating func add(_ event: JobEvent) throws(CommandFailure) {
@@ -50,7 +46,7 @@ struct EventPrinter {
         case .json, .jsonl:
             var writer = JSONWriter()
             writer.write(event)
-            let json = hasLegacyKeys ? LegacyJSON.event(writer.bytes, event) : writer.bytes
+            let json = writer.bytes
             return format == .json ? Array((isFirst ? "[\n" : ",\n").utf8) + json : json + [UInt8(ascii: "\n")]
         }
     }

@@ -4,7 +4,7 @@ import Testing
 @testable import NodeServer
 
 /// A weak `secret` in the cluster file is accepted, as in 8e58e42, and reported.
-@Suite struct LegacySecretTests {
+@Suite struct WeakSecretTests {
     private func weaknesses(of secret: String, mode: Int) throws -> [String] {
         let path = FileManager.default.temporaryDirectory.appending(path: "jobboard-cluster-\(UUID().uuidString)").path
         try #require(FileManager.default.createFile(atPath: path, contents: nil, attributes: [.posixPermissions: mode]))
