@@ -149,5 +149,3 @@ def test_mistakes_get_warnings(node: Board) -> None:
     assert warning(*keeping, "7d") == ""
     assert "journal_days" in warning(*keeping, "90d")
     assert "no effect" in warning(*keeping, "7d", "--keep-complete", 0)
-
-    assert "downgrade" in warning("tokens", "add", "desk", "--roles", "cancel,schedule", "--access-file", "unused.json")

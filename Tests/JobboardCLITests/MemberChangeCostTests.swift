@@ -19,7 +19,6 @@ import WireFormat
 
     @Test func `nothing is said while a future voter has the highest limits`() {
         #expect(Self.warnings { _ in }.isEmpty)
-        #expect(Self.warnings { $0.dropDetails() }.isEmpty)
         #expect(Self.warnings { $0.all.remove(at: 2) }.isEmpty)
         #expect(Self.warnings { $0.limit(4, bytes: 1 << 20) }.isEmpty)
         #expect(Self.warnings { nodes in for node in [3, 4] { nodes.limit(node, bytes: 4 << 30) } }.isEmpty)
@@ -51,14 +50,6 @@ import WireFormat
         #expect(shorter.contains("drops those from before 1970-04-01") && shorter.contains("set journal_days to 30 on"))
     }
 
-    @Test func `older nodes tell their sizes by their budgets`() {
-        let warnings = Self.warnings {
-            $0.limit(3, .events, bytes: 4 << 30)
-            $0.dropDetails()
-        }
-        #expect(warnings.count == 1 && warnings.joined().contains("for events than node 3 (those of node 4 are unknown)"))
-    }
-
     @Test func `a new voter that keeps nothing means fewer copies`() {
         let warnings = Self.warnings(voters: 1, wanted: [1, 2, 3]) { nodes in for node in [2, 3] { nodes.limit(node, bytes: 0) } }
         #expect(warnings.joined().hasPrefix("nodes 2, 3 will keep no finished jobs, so only node 1 will have them"))
@@ -72,16 +63,5 @@ import WireFormat
             $0[1].unavailable = 700
         }
         #expect(warnings.joined().contains("the finished jobs of 700 positions, which may be lost with node 3"))
-    }
-
-    @Test func `in format 3 the last voter with old jobs takes them away`() {
-        func warnings(othersSince day: Int64) -> [String] {
-            Self.warnings { nodes in
-                nodes.all[0].formats.cluster = 3
-                for node in 0..<3 { nodes.all[node].finishedSince = Self.time(day: node == 2 ? 70 : day) }
-            }
-        }
-        #expect(warnings(othersSince: 71).isEmpty)
-        #expect(warnings(othersSince: 90).joined().contains("from 1970-03-12T00:00:00.000Z to 1970-04-01T00:00:00.000Z"))
     }
 }

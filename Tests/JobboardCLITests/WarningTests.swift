@@ -12,7 +12,6 @@ import WireFormat
         var settings = BoardSettings()
         settings.keepCompleteFor = .milliseconds(days * day)
         var node = NodeStatus(cluster: "c", node: 1, role: .leader, term: 1)
-        node.formats.cluster = 3
         node.budgets = [BudgetReading(name: "finished_bytes", used: used, limit: limit)]
         node.finishedSince = JobTimestamp(milliseconds: 0)
         return settings.ageWarning(on: node, journalDays: journalDays, now: JobTimestamp(milliseconds: day))

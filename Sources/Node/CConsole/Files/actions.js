@@ -1,6 +1,6 @@
 // What people can do from here. Each action is one request that a program could send as well, and one command.
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { address, boardPath, caller, exactly, get, go, known, now, post, settings, useData } from './data.js';
+import { address, boardPath, caller, exactly, get, go, now, post, settings, useData } from './data.js';
 import { commandLine, count, duration, escaped, html, milliseconds, plural, wholeNumber, words } from './format.js';
 import { Command, Field, Lost, Problem, lossesOf, note, openDialog, options } from './ui.js';
 import { hookFields, hookOf, hookWarning } from './hook.js';
@@ -110,7 +110,7 @@ const dependants = {
 /** A restore that says what becomes of the steps, in this key of the request. `drops`: how the warnings begin that it makes moot. */
 const restoring = (label, [key, value], fits, effect, drops) => ({
   verb: 'restore-steps', command: 'restore', label, done: 'restored', effect, drops, fields: [dependants],
-  fits: (job) => job.state === 'TRASHED' && !known.nodes.some((node) => node.status?.format < 4) && fits(job),
+  fits: (job) => job.state === 'TRASHED' && fits(job),
   body: (job, form) => ({ [key]: value, with_dependants: form.dependants === 'return' }),
   options: (job, form) => ({ [key.replace('_', '-')]: value, 'with-dependants': form.dependants === 'return' }),
 });
@@ -229,16 +229,13 @@ async function run(action, jobs, form, progress) {
   note(`${plural(done, 'job')} ${action.done}`);
 }
 
-const [runNow, restore, restoreAll] = ['Run now', 'Restore', 'Restore with dependants']
+/** A retry also brings back the jobs that were trashed because of these. */
+export const [runNow, restoreAll] = ['Run now', 'Restore with dependants']
   .map((label) => actions.find((action) => action.label === label));
-export { runNow };
-
-/** A retry also brings back the jobs that were trashed because of these, unless the cluster is known to be too old for that. */
-export const retrying = () => (known.nodes.some((node) => node.status?.format < 3) ? restore : restoreAll);
 
 /** One click and no question: it only lets a job that has failed run again. For a cancelled job, or with a warning, it asks. */
 export function Retry({ job, changed }) {
-  const action = [retrying(), (job.held || job.failures + job.lost_claims > 0) && runNow].find((one) => one && one.fits(job));
+  const action = [restoreAll, (job.held || job.failures + job.lost_claims > 0) && runNow].find((one) => one && one.fits(job));
   const mustAsk = () => isCancelled(job) || (action !== runNow && warningsOf(action, job).then((all) => all.length, () => true));
   // The job's page has the choices.
   const mustChoose = () => action !== runNow && isUnsure(job)

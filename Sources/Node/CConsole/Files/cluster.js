@@ -16,7 +16,7 @@ const positions = (ranges) => `positions ${ranges.slice(0, 4).map(({ first, last
   + (ranges.length > 4 ? ` and ${plural(ranges.length - 4, 'more range')}` : '');
 
 /**
- * What is wrong with the cluster's archive, as a node sees it; the worst first. Nodes of 0.4.0 tell only some of it.
+ * What is wrong with the cluster's archive, as a node sees it; the worst first.
  * @returns {{level: 'warning'|'bad', word: string, text: string}[]}
  */
 export function archiveTroubles(status) {
@@ -24,9 +24,8 @@ export function archiveTroubles(status) {
   const each = (level, word, isSo, text) => parts.filter(isSo).map((part) => ({ level, word, text: text(part) }));
   const amount = (part, number) => `the ${part.name} of ${plural(number, 'position')}`;
   return [
-    ...each('bad', 'Archive damaged', (part) => part.unacknowledged > 0, (part) => `No member has ${
-      part.lost_ranges ? `the ${part.name} of ${positions(part.lost_ranges)}` : amount(part, part.lost)
-    }. This is shown until you run 'jobboard acknowledge-loss'.`),
+    ...each('bad', 'Archive damaged', (part) => part.unacknowledged > 0, (part) => `No member has the ${part.name} of ${
+      positions(part.lost_ranges)}. This is shown until you run 'jobboard acknowledge-loss'.`),
     ...each('bad', 'Archive shrinking', (part) => part.cluster_short_of_space,
       (part) => `The cluster is losing its oldest ${part.name} for lack of disk space.`),
     ...each('bad', 'Archive unavailable', (part) => part.unavailable > 0,

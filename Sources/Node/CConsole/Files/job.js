@@ -235,8 +235,8 @@ export function Job({ board, id }) {
     // A job that is trashed without a reason keeps its old failure.
     const isPast = isOvercome(job) || (job.state === 'TRASHED' && job.overcome_failures >= job.failures
       && history.data?.events.findLast(({ event }) => event === 'TRASHED')?.failure === null);
-    const lack = job.partial ? 'No reachable node has its arguments.' : job.details === null && stored.error && `Its arguments can't be read: ${
-      stored.error.code === 'unsupported' ? 'nodes store them only once the cluster is finalized' : stored.error.message}.`;
+    const lack = job.partial ? 'No reachable node has its arguments.' : job.details === null && stored.error
+      && `Its arguments can't be read: ${stored.error.message}.`;
     return html`
       <div class="heading">
         <h1>${job.name}</h1>

@@ -6,7 +6,7 @@ import { Age, BoardHeading, Empty, Failure, FilterBar, JobName, Loaded, Lost, Ou
 import {
   countedFailures, holdsOf, isOvercome, readyOf, suspendedOf, waitingOf, withState, withStates, withoutAttempts,
 } from './states.js';
-import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, retrying, runNow } from './actions.js';
+import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, restoreAll, runNow } from './actions.js';
 
 export const pageLength = 100;
 
@@ -306,6 +306,6 @@ export function Jobs({ query }) {
       <option value=${allBoards}>${caller.boards ? 'All your boards' : 'All boards'}</option><//>
     <${Tabs} query=${query} boards=${counters}>
       ${stateOf(query.filter) === 'TRASHED' && !isSearch && counters?.some((one) => one.trashed) && html`
-        <button onClick=${() => openBulk({ ...retrying(), label: 'Retry' }, names, query.filter, recount)}>Retry all…</button>`}<//>
+        <button onClick=${() => openBulk({ ...restoreAll, label: 'Retry' }, names, query.filter, recount)}>Retry all…</button>`}<//>
     <${query.job ? Found : isSearch ? DetailsSearch : List} query=${query} pauses=${pauses} boards=${names} ended=${ended} recount=${recount} key=${JSON.stringify(query)} />`;
 }

@@ -9,7 +9,7 @@ const maxChecked = 20;
 /** @type {(action: object, job: object) => Promise<string[]>} */
 export async function warningsOf({ verb, drops }, job) {
   const read = (tail) => get(`${boardPath(job.board)}/jobs/${job.uuid}/${tail}`).catch((error) => {
-    if (error.code !== 'not_found' && error.code !== 'unsupported') throw error;
+    if (error.code !== 'not_found') throw error;
     return {};
   });
   const { restore_warnings: restoring = [], purge_warnings: purging = [] } = await read('explain');

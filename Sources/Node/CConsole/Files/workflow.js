@@ -123,7 +123,7 @@ export function Workflow({ job }) {
   const { data, error, reload } = useData(`workflow/${board}/${uuid}`, 5, (_, signal) => readWorkflow(board, uuid, signal));
   useEffect(() => { if (data) reload(); }, [shown]);
   if (!data && error && (job.after_failed || job.parents || job.parent_group || job.posted_by)) {
-    return html`<p class="muted small">The workflow can't be drawn: ${error.code === 'unsupported' ? 'the cluster is not finalized' : error.message}</p>`;
+    return html`<p class="muted small">The workflow can't be drawn: ${error.message}</p>`;
   }
   if (!data || (data.nodes.length < 2 && !data.problem)) return null;
   return html`

@@ -115,12 +115,10 @@ extension BoardSettings {
         guard let node else { return nil }
         let jobs = Figures.grouped(keepComplete ?? BoardLimits().completedJobs)
         let start = "memory holds at most \(jobs) of this board's complete jobs; others go before --keep-complete-for, since"
-        guard node.formats.cluster >= 3, let disk = node.budgets.first(where: { $0.name == "finished_bytes" }), disk.limit > 0
-        else {
+        guard let disk = node.budgets.first(where: { $0.name == "finished_bytes" }), disk.limit > 0 else {
             // A number that the user has chosen is no surprise.
             guard keepComplete == nil else { return nil }
-            let cause = node.formats.cluster >= 3 ? "finished_bytes or journal_bytes is 0" : "that needs format 3"
-            return "\(start) none are stored on disk (\(cause)); raise --keep-complete"
+            return "\(start) none are stored on disk (finished_bytes or journal_bytes is 0); raise --keep-complete"
         }
         let reach = node.finishedSince.map { now.milliseconds - $0.milliseconds } ?? 0
         guard reach < age else { return nil }

@@ -22,7 +22,7 @@ struct BoardCopy {
     /// Whether copies have to be claimed, which pauses and group policies would prevent.
     private var claims: Bool { (plan.steps + resumed).contains { $0.steps?.steps.isEmpty == false } }
 
-    /// `filter`: nil for the whole board. 0.3.0 copied jobs without their steps, so plain steps are no reason to refuse.
+    /// `filter`: nil for the whole board. Steps that are plain results are dropped if they would cause a refusal.
     static func read(board: String, filter: JobFilter?, from source: JobboardClient, to target: JobboardClient) async throws
         -> BoardCopy
     {
@@ -31,14 +31,12 @@ struct BoardCopy {
             return try await BoardCopy(listed, dropping: [], board: board, filter: filter, from: source, to: target)
         } catch {
             let isRefused: Bool = (error as? CommandFailure)?.status == ExitStatus.refused
-            let isTooOld: Bool = (error as? JobboardError)?.code == JobboardError.Code.unsupported
             let plain: [JobID] = listed.filter { Self.hasOnlyPlainSteps($0) }.map { $0.id }
-            guard isRefused || isTooOld, !plain.isEmpty else { throw error }
+            guard isRefused, !plain.isEmpty else { throw error }
             return try await BoardCopy(listed, dropping: Set(plain), board: board, filter: filter, from: source, to: target)
         }
     }
 
-    /// Whether a worker of 0.3.0 could have left the job like this.
     private static func hasOnlyPlainSteps(_ job: Job) -> Bool {
         guard job.signals.isEmpty, job.onTrash == nil, job.calledBy == nil, job.errorRecording == .off else { return false }
         let steps: [JobStep] = job.steps
@@ -122,11 +120,6 @@ struct BoardCopy {
             throw CommandFailure.cannotCopy(
                 step.job.id, "is a child of job \(link.id) on board \(link.board); a family can't be split")
         }
-        let posts = plan.steps.map(\.job) + (setup?.schedules.map(\.schedule.job) ?? [])
-        if plan.steps.contains(where: { $0.steps != nil }) || posts.contains(where: \.needsWorkflows) {
-            try await target.requireWorkflows(board: board)
-        }
-        if plan.steps.contains(where: { $0.steps?.errorRecording ?? .off != .off }) { try await target.requireStrictRules() }
         for step in (plan.steps + resumed + Array(writer.children.values)).flatMap({ $0.steps?.steps ?? [] })
         where step.state == .done {
             guard let link = step.child, writer.completeChildren[link.id] == nil else { continue }
@@ -219,21 +212,7 @@ struct BoardCopy {
     }
 }
 
-extension NewJob {
-    /// Whether a cluster before format 4 refuses it.
-    var needsWorkflows: Bool { onTrash != nil || details.count > BoardLimits().oldJSONBytes }
-}
-
 extension JobboardClient {
-    /// Throws `unsupported` before format 4. It asks about a job that doesn't exist.
-    func requireWorkflows(board: String) async throws {
-        do {
-            _ = try await stepsPage(of: .random(), limit: 1, board: board)
-        } catch {
-            guard error.code == .notFound else { throw error }
-        }
-    }
-
     /// Trashes an unclaimed job. A dependency that is in the trash may have taken it there already.
     func trashUnlessGone(_ id: JobID, because reason: String?, board: String) async throws(JobboardError) {
         do {

@@ -5,7 +5,7 @@ import WireFormat
 struct StepCopy: Sendable {
     var steps: [JobStep]
     var signals: [JobSignal]
-    /// It may hold further steps, by a worker of 0.3.0.
+    /// It may hold further steps.
     var checkpoint: [UInt8]?
     var suspension: JobSuspension?
     var errorRecording = ErrorRecording.off

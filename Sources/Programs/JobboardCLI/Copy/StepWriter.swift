@@ -218,11 +218,6 @@ extension JobboardClient {
         return whole
     }
 
-    /// Throws unless the cluster can take the steps of strict jobs.
-    func requireStrictRules() async throws {
-        guard try await status().formats.cluster >= 6 else { throw JobboardError.attemptsNeedFormatSix }
-    }
-
     func jobIfKnown(_ id: JobID, board: String) async throws(JobboardError) -> Job? {
         do {
             return try await job(id, board: board)

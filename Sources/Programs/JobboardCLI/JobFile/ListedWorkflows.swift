@@ -11,16 +11,12 @@ struct ListedWorkflows: Sendable {
     /// Returns the jobs as they are to be posted. Throws if some can't be reproduced.
     func prepare(_ jobs: [FiledJob]) async throws -> [FiledJob] {
         var (parents, claimed) = ([JobID: JobID](), [String: [NewJob]]())
-        var needing: FiledJob?
         for filed in jobs where filed.state != .complete {
             if let obstacle = filed.obstacle { throw CommandFailure.cannotCopy(filed.job.id, obstacle) }
             if let hook = filed.hookJob { parents[hook] = filed.job.id }
-            if filed.steps != nil || filed.job.needsWorkflows { needing = filed }
             if filed.steps?.steps.isEmpty == false { claimed[board(of: filed), default: []].append(filed.job) }
         }
         try requireNoCascade(jobs)
-        if let needing { try await client.requireWorkflows(board: board(of: needing)) }
-        if jobs.contains(where: { $0.steps?.errorRecording ?? .off != .off }) { try await client.requireStrictRules() }
         for (board, jobs) in claimed { try await StepWriter(client: client, board: board).requireQuietBoard(for: jobs) }
         return jobs.map { $0.keepingState(trashedParent: parents[$0.job.id]) }
     }

@@ -24,8 +24,7 @@ struct MemberChangeCost {
 
     /// Each says what is at stake, and how to keep it.
     var warnings: [String] {
-        guard view.formats.cluster >= DataFormat.four.rawValue else { return [uncopied].compactMap(\.self) }
-        return ArchivePart.allCases.reversed().flatMap { [lowerLimits($0), fewerCopies($0), silentHolders($0)] }
+        ArchivePart.allCases.reversed().flatMap { [lowerLimits($0), fewerCopies($0), silentHolders($0)] }
             .compactMap(\.self)
     }
 
@@ -95,18 +94,4 @@ struct MemberChangeCost {
     }
 
     private func serves(_ id: UInt64) -> Bool { nodes.contains { $0.node == id && $0.role != .repairing } }
-
-    /// Before format 4, nodes don't copy finished jobs from each other.
-    private var uncopied: String? {
-        func earliest(_ ids: [UInt64]) -> JobTimestamp? {
-            nodes.filter { ids.contains($0.node) }.compactMap(\.finishedSince).min()
-        }
-        guard let old = earliest(leaving), wanted.filter(voters.contains).allSatisfy(serves) else { return nil }
-        let kept = earliest(wanted)
-        // Nodes with equal limits differ by a file, which is at most a sixteenth.
-        if let kept, kept.milliseconds - old.milliseconds <= (now.milliseconds - old.milliseconds) / 16 { return nil }
-        return "no remaining voter has the finished jobs on disk from \(RFC3339.text(old)) "
-            + (kept.map { "to \(RFC3339.text($0))" } ?? "on")
-            + "; to keep them, first run 'jobboard upgrade finalize', so that the nodes copy them"
-    }
 }

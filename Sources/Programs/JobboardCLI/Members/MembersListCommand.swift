@@ -1,4 +1,5 @@
 import ArgumentParser
+import BoardRules
 import CommandSupport
 import WireFormat
 
@@ -25,7 +26,7 @@ struct MembersListCommand: AsyncParsableCommand {
         guard let status = ClusterStatus.bestInformed(ClusterStatus.serving(reports)) else {
             throw ClusterStatus.failure(reports) ?? .failed("no node is serving")
         }
-        let members = status.membership ?? Self.founders(in: status)
+        guard let members = status.membership else { throw JobboardError.oldCluster }
         let rows = members.nodes.map { node in
             Row(
                 node: node, role: node.id == status.leader ? "leader" : node.role.name,
@@ -50,28 +51,18 @@ struct MembersListCommand: AsyncParsableCommand {
         }
     }
 
-    /// The members in format 1.
-    private static func founders(in status: NodeStatus) -> MembershipStatus {
-        let nodes = status.members.map { member in
-            var node = MembershipStatus.Node(id: member.node, clientAddress: member.clientAddress, role: .voter)
-            (node.isWanted, node.isConnected, node.durable) = (true, member.reachable, member.durable)
-            return node
-        }
-        return MembershipStatus(index: 0, phase: .stable, nodes: nodes)
-    }
-
     private struct Row {
         let node: MembershipStatus.Node
         let role: String
         let lag: UInt64?
-        /// Empty for 0.1.0, nil if the node did not answer.
+        /// Nil if the node did not answer.
         let version: String?
 
         var cells: [String] {
             let heard = node.silence.map { Figures.fixed(Double($0) / 1000, 1) + " s ago" }
             return [
                 "\(node.id)", node.clientAddress.isEmpty ? "-" : node.clientAddress, role, lag.map { "\($0)" } ?? "-",
-                heard ?? (node.isConnected ? "connected" : "-"), version.flatMap { $0.isEmpty ? nil : $0 } ?? "-",
+                heard ?? (node.isConnected ? "connected" : "-"), version ?? "-",
             ]
         }
 

@@ -30,35 +30,23 @@ struct AcknowledgeLossCommand: AsyncParsableCommand {
     func run() async throws {
         let losses = try Self.losses(in: try await ClusterStatus.leadersArchive(cluster))
         guard try losses.isEmpty || confirmation.allows("acknowledge the loss of \(Self.text(losses))") else { return }
-        var done: [Loss] = []
-        var failure: (any Error)?
-        // In format 4 the leader may accept one part and refuse the other.
         for (part, positions) in losses {
-            do {
-                try await cluster.repeatUntilDone(.acknowledgeLoss(part, positions), recording: "the acknowledgement")
-                done.append((part, positions))
-            } catch {
-                failure = error
-            }
+            try await cluster.repeatUntilDone(.acknowledgeLoss(part, positions), recording: "the acknowledgement")
         }
-        if let failure, done.isEmpty { throw failure }
-        let line = done.isEmpty ? "there is no loss to acknowledge" : "acknowledged the loss of \(Self.text(done))"
+        let line = losses.isEmpty ? "there is no loss to acknowledge" : "acknowledged the loss of \(Self.text(losses))"
         try output.print([line], ids: []) { json in
             for part in ArchivePart.allCases {
                 json.key(part.name)
-                json.write(PositionRange.all(in: done.first { $0.part == part }?.positions ?? RangeSet()))
+                json.write(PositionRange.all(in: losses.first { $0.part == part }?.positions ?? RangeSet()))
             }
         }
-        if let failure { throw failure }
     }
 
     /// The lost positions of each part that has some which are not acknowledged.
     static func losses(in archive: ArchiveStatus) throws(JobboardError) -> [Loss] {
         var losses: [Loss] = []
         for part in ArchivePart.allCases.reversed() where archive[part].unacknowledged > 0 {
-            guard let details = archive[part].details else {
-                throw JobboardError(.unsupported, "the leader's version can't acknowledge a loss; upgrade all nodes")
-            }
+            guard let details = archive[part].details else { throw JobboardError.oldCluster }
             losses.append((part, details.lostPositions))
         }
         return losses

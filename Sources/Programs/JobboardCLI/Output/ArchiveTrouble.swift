@@ -36,7 +36,7 @@ struct ArchiveTrouble: Equatable {
         return found
     }
 
-    /// The best view that has details. Nodes of 0.4.0 give none.
+    /// The best view that has details.
     static func detailed(among nodes: [NodeStatus]) -> ArchiveStatus? {
         ClusterStatus.bestInformed(nodes.filter(\.archive.hasDetails))?.archive
     }

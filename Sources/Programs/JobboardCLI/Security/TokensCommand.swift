@@ -76,11 +76,6 @@ struct TokensCommand: AsyncParsableCommand {
                 if isWritten, let file { unlink(file) }
                 throw error
             }
-            if wanted.roles.contains(.signal) {
-                Console.warn("0.3.0 and 0.2.0 refuse an access file with the role signal; revoke \(name) before a downgrade")
-            } else if !wanted.roles.isDisjoint(with: [.cancel, .schedule]) {
-                Console.warn("0.2.0 refuses an access file with the role cancel or schedule; revoke \(name) before a downgrade")
-            }
         }
 
         private func grant() throws -> Grant {
