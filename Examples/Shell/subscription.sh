@@ -1,7 +1,7 @@
 #!/bin/sh
 # One month of a subscription, which then starts again. The job's details are the number of the month.
 #
-#   jobboard work --strict --who billing --name subscription -- ./subscription.sh
+#   jobboard work --who billing --name subscription -- ./subscription.sh
 #   jobboard post subscription --key ann --details 1
 #   jobboard signal --key ann cancel
 #

@@ -32,7 +32,7 @@ node=$!
 worker=
 trap 'kill $worker 2>/dev/null && wait $worker; kill $node; wait $node; rm -r "$folder"' EXIT
 job=$(jobboard post subscription --key ann --details 1 --timeout 1m -o id)
-jobboard work --strict --who billing -- "$script" >/dev/null &
+jobboard work --who billing -- "$script" >/dev/null &
 worker=$!
 
 # Twelve months of 30 days have begun, three days late since the third.

@@ -104,7 +104,8 @@ def test_the_copy_of_a_job_that_has_got_over_a_failed_child_does_not_call_it_aga
         old.succeed("work", "--who", "w", "--until-idle", "1s", "--", "sh", "-c", script, old.program)
         assert copy(old, new.start(), "state=trashed")["jobs"] == 2
         for board in (old, new):
-            board.succeed("restore", job["uuid"])
+            board.refuse(2, "--keep-steps", "restore", job["uuid"])
+            board.succeed("restore", job["uuid"], "--keep-steps")
             assert [step["state"] for step in board.ask("steps", job["uuid"])] == ["failed", "done"]
 
 

@@ -72,17 +72,17 @@ def test_a_failure_is_final(node: Board) -> None:
     assert (trashed["state"], trashed["last_failure"], starts(node, job)) == ("TRASHED", "exit 3", 1)
 
 
-def test_a_strict_step_gets_one_attempt(node: Board) -> None:
+def test_a_step_gets_one_attempt(node: Board) -> None:
     job = post(node, "charge")
     script = "jobboard step run pay --attempts 3 -- false; [ $? = 10 ]"
-    with working(node, script, "--at-most-once", "--strict"):
+    with working(node, script, "--at-most-once"):
         assert ended(node, job)["state"] == "COMPLETE"
 
 
 def test_a_draining_worker_lets_further_steps_begin(node: Board) -> None:
     job = post(node, "charge")
     script = SCRIPT + "; jobboard step run pay -- true"
-    arguments = ["work", "--who", "w", "--at-most-once", "--strict", "--drain", "1h", "--", "sh", "-c", script]
+    arguments = ["work", "--who", "w", "--at-most-once", "--drain", "1h", "--", "sh", "-c", script]
     worker = node.spawn(arguments, variables=on_path(node), stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
     wait_for(lambda: starts(node, job), "the script's start")
     worker.terminate()

@@ -106,12 +106,22 @@ def test_a_step_is_not_repeated_whatever_became_of_its_result(node: Board) -> No
         node.refuse(10, "stored", "step", "run", "big", *own, "--", "sh", "-c", "echo >>big; head -c 1100000 /dev/zero")
         node.refuse(10, "exit 3", "step", "run", "kept", *own, "--keep-error", "--", "sh", "-c", "echo >>kept; exit 3")
     assert [(node.folder / name).read_text() for name in ("big", "kept")] == ["\n", "\n"]
-    node.refuse(10, "exit 1", "step", "run", "flaky", *own, "--", "false")
-    assert node.succeed("step", "run", "flaky", *own, "--json", "--", "echo", "[ 1 ]").stdout == "[1]\n"
-    node.refuse(10, "as a value step", "step", "wait", "flaky", *own)
+    assert node.succeed("step", "run", "list", *own, "--json", "--", "echo", "[ 1 ]").stdout == "[1]\n"
+    node.refuse(1, "recorded as a step", "step", "wait", "list", *own)
     node.refuse(9, "waits for step 'nap'", "step", "sleep", "nap", "1h", *own)
     node.refuse(4, "not claimed", "step", "run", "late", *own, "--", "touch", "late")
     node.refuse(2, "jobboard work", "step", "sleep", "nap", "1h")
+
+
+def test_without_a_worker_a_failed_attempt_ends_the_claim_and_the_last_one_is_recorded(node: Board) -> None:
+    job = post(node, "a")
+    own, charge = owning(node, job), ["--attempts", 2, "--backoff", "0s", "--", "false"]
+    node.refuse(9, "attempt 1 of step 'charge' failed: exit 1", "step", "run", "charge", *own, *charge)
+    node.refuse(4, "not claimed", "step", "run", "invoice", *own, "--", "true")
+    own = owning(node, job)
+    node.refuse(10, "exit 1", "step", "run", "charge", *own, *charge)
+    node.refuse(10, "exit 1", "step", "run", "charge", *own, "--", "true")
+    node.refuse(2, "no control characters", "step", "wait", "a\nb", *own)
 
 
 @pytest.mark.long

@@ -72,7 +72,7 @@ def test_a_loop_keeps_the_signal_of_a_wait_that_began_beside_its_continue_with(n
         jobboard step continue-with --details 1
         mv "$JOBBOARD_RUN_FOLDER/continued" note
         jobboard step wait deposit
-        jobboard signal "$JOBBOARD_JOB" deposit
+        JOBBOARD_RUN_FOLDER= jobboard signal "$JOBBOARD_JOB" deposit
         mv note "$JOBBOARD_RUN_FOLDER/continued"
     """
     job = post(node, "account", "--details", 0)
@@ -127,7 +127,8 @@ def test_compensation_waits_for_a_cancelled_command_and_sees_it_if_it_succeeded(
 
 def test_a_command_that_cleans_up_at_a_stop_of_the_worker_is_not_recorded(node: Board) -> None:
     job = post(node, "order")
-    with working(node, "jobboard step run charge -- sh -c 'trap \"exit 0\" TERM; touch $JOBBOARD_JOB; sleep 600 & wait'"):
+    script = "jobboard step run charge -- sh -c 'trap \"exit 0\" TERM; touch $JOBBOARD_JOB; sleep 600 & wait'"
+    with working(node, script, "--drain", "0s"):
         wait_for((node.folder / job).exists, "the charge")
     assert "steps" not in show(node, job)
 
@@ -157,23 +158,20 @@ def test_a_restore_reopens_the_timeout_that_ended_the_script_but_not_a_handled_o
 
 
 @pytest.mark.long
-def test_waits_and_children_are_recognised_in_any_order(node: Board) -> None:
+def test_children_are_recognised_in_any_order(node: Board) -> None:
     script = f"""{ECHO}
         set -e
-        [ -e "$JOBBOARD_JOB" ] && order="b a" numbers="3 2 9" || order="a b" numbers="1 2 3"
-        for signal in $order; do jobboard step wait vote --signal $signal; done >votes
+        [ -e "$JOBBOARD_JOB" ] && numbers="3 2 9" || numbers="1 2 3"
         printf '{{"name":"echo","details":%s}}\\n' $numbers | jobboard step call-all part --from - >parts
         jobboard step wait end
     """
     job = post(node, "order")
-    for name in "ab":
-        node.succeed("signal", job, name, "--value", f'"{name}"')
     with working(node, script) as log:
         awaited(node, job, "end")
         (node.folder / job).touch()
         node.succeed("signal", job, "end")
         node.succeed("wait", job)
-    assert (text(node, "votes").split(), text(node, "parts").split()) == (['"b"', '"a"'], ["3", "2", "1"])
+    assert text(node, "parts").split() == ["3", "2", "1"]
     assert sum("matches no recorded child" in line for line in log) == 1
 
 

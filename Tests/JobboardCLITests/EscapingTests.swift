@@ -9,7 +9,9 @@ import Testing
 
 /// A combining mark makes another `Character` of a quote, but not for those who read the text.
 @Suite struct EscapingTests {
-    private static let texts = ["'\u{301};echo x;#", "\u{600}'", "\"\u{301} \\\u{301}", "\u{301}a", "a \u{301}b", "e\u{301}", "-n"]
+    private static let texts = [
+        "'\u{301};echo x;#", "\u{600}'", "\"\u{301} \\\u{301}", "\u{301}a", "a \u{301}b", "e\u{301}", "-n",
+    ]
 
     @Test(arguments: ["/bin/sh", "/bin/bash"], texts + ["", "\n", "a\r\n\n", "-%s\\n\u{1b}[2J'!\"", "\u{202e}1\u{a0}$(echo x)"])
     func `a shell reads the same bytes from a word`(shell: String, text: String) throws {

@@ -52,6 +52,12 @@ def test_every_form_of_a_job_file_gives_the_same_jobs(shell, client, kind):
     assert found == [("é", "HIGH", JOBS[0]["details"])] * len(forms) + [("two", "NORMAL", JOBS[1]["details"])] * len(forms)
 
 
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be", "utf-32-le"])
+def test_a_wide_file_without_a_byte_order_mark_is_refused(shell, client, encoding):
+    assert "byte order mark" in shell("post", "--from", "-", stdin='{"name": "a"}\n'.encode(encoding), status=2)
+    assert not list(client.jobs())
+
+
 @pytest.mark.parametrize(
     "text",
     [

@@ -87,7 +87,8 @@ struct PostCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("With --from: skip this many jobs, to continue after an error.", valueName: "number"))
     var skip = 0
 
-    @Option(help: ArgumentHelp("With --from: windows-1252 or latin1. UTF-16 and UTF-32 need a byte order mark.", valueName: "name"))
+    @Option(
+        help: ArgumentHelp("With --from: windows-1252 or latin1. UTF-16 and UTF-32 need a byte order mark.", valueName: "name"))
     var encoding: String?
 
     @Flag(

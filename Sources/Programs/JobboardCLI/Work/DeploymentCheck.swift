@@ -61,7 +61,8 @@ struct DeploymentCheck: Sendable {
         let result = try await handler.run(job, worker: "check", jobFile: try folder.save(json), in: folder)
         var reason = folder.reasonToHold(after: result)
         if reason == nil, !result.isSuccess, !folder.hasEnding || !folder.lines(of: .broken).isEmpty {
-            reason = Console.printable("it can't be checked, since the script failed with \(result.failure(limit: handler.limit))")
+            reason = Console.printable(
+                "it can't be checked, since the script failed with \(result.failure(limit: handler.limit))")
         }
         return reason.map { "\(job.id)\t\(Console.printable(job.name))\t\($0)\n" }
     }

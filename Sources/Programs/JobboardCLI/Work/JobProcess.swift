@@ -18,7 +18,9 @@ struct JobProcess: Sendable {
 
         var isSuccess: Bool { end == .exited(0) && stopReason == nil }
 
-        func verdict(limit: Duration?) -> JobboardWorker.Verdict { isSuccess ? .consume() : .abandon(failure: failure(limit: limit)) }
+        func verdict(limit: Duration?) -> JobboardWorker.Verdict {
+            isSuccess ? .consume() : .abandon(failure: failure(limit: limit))
+        }
 
         /// `exit 3` or `signal 9`, and the last lines that the command wrote to standard error.
         func failure(limit: Duration?) -> String {

@@ -41,11 +41,11 @@ case ${1:-$JOBBOARD_NAME} in
     work)
         # shellcheck disable=SC2016 # The text is a script.
         echo 'echo "receipt-$1"' >charge.sh
-        exec jobboard work --strict --who w1 -- sh "$0"
+        exec jobboard work --who w1 -- sh "$0"
         ;;
     resize)
         # tab worker
-        # resize.sh; run it with: jobboard work --strict --who w1 --name resize -- sh resize.sh
+        # resize.sh; run it with: jobboard work --who w1 --name resize -- sh resize.sh
         jq '"small-" + .file' | jobboard consume "$JOBBOARD_JOB" --fence "$JOBBOARD_FENCE" --result -
         # end
         ;;

@@ -1,4 +1,4 @@
-"""Jobs of strict apps: the durations and attempts of their steps, holds, and restores after a handled failure."""
+"""The durations and attempts of steps, holds, and restores after a handled failure."""
 
 from cluster import eventually
 from test_texts import FAILURE, HEBREW, HIDDEN, MARKUP
@@ -12,7 +12,7 @@ def error(message: str) -> dict:
     return {"type": "CarrierDown", "message": message}
 
 
-class StrictTests(WorkflowCase):
+class AttemptTests(WorkflowCase):
     steps_version = "3"
 
     def record(self, job: str, *steps: dict, **body) -> None:

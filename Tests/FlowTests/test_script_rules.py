@@ -1,4 +1,4 @@
-"""The rules of strict apps for scripts under `jobboard work --strict`, on a real node."""
+"""Attempts, recorded errors, holds and checks for scripts under `jobboard work`, on a real node."""
 
 import json
 from typing import Any
@@ -16,10 +16,6 @@ pytestmark = pytest.mark.usefixtures("quick")
 @pytest.fixture
 def quick(node: Board) -> None:
     node.succeed("board", "set", node.environment["JOBBOARD_BOARD"], "--first-backoff", "10ms", "--longest-backoff", "200ms")
-
-
-def strictly(node: Board, script: str, *options: object) -> Any:
-    return working(node, script, "--strict", *options)
 
 
 def until(node: Board, job: str, key: str, value: object = None) -> Any:
@@ -46,7 +42,7 @@ def test_a_script_sees_only_the_last_error_and_a_restore_never_ships_a_refunded_
         exit 10
     """
     flaky, broken = post(node, "flaky"), post(node, "broken")
-    with strictly(node, script):
+    with working(node, script):
         assert node.ask("wait", flaky)[0]["failures"] == 0
         trashed = until(node, broken, "state", "TRASHED")
     assert not (node.folder / "flaky.refunds").exists() and text(node, "broken.tries") == "try\ntry\n"
@@ -64,22 +60,30 @@ def test_a_script_sees_only_the_last_error_and_a_restore_never_ships_a_refunded_
     assert show(node, broken)["state"] == "TRASHED"
 
 
+@pytest.mark.parametrize("options", [[], ["--strict"]])
+def test_a_declined_card_is_not_charged_after_the_invoice(node: Board, options: list[str]) -> None:
+    script = """
+        set -e
+        jobboard step run charge --reject-on 3 -- sh -c 'mkdir $JOBBOARD_JOB && exit 3; echo card >>$JOBBOARD_JOB.paid' ||
+            { [ $? = 10 ] || exit; jobboard step run invoice -- sh -c 'echo invoice >>$JOBBOARD_JOB.paid'; }
+        jobboard step wait shipped
+    """
+    job = post(node, "order")
+    with working(node, script, *options):
+        node.succeed("signal", awaited(node, job, "shipped")["uuid"], "shipped")
+        node.succeed("wait", job)
+    assert text(node, f"{job}.paid") == "invoice\n"
+
+
 def test_one_restore_gives_a_rejected_step_all_its_attempts_again(node: Board) -> None:
     script = "jobboard step run pay --reject-on 3 --backoff 1h -- sh -c 'mkdir declined && exit 3; exit 1'"
     job = post(node, "order")
-    with strictly(node, script):
+    with working(node, script):
         assert list(steps(until(node, job, "state", "TRASHED"))) == ["pay"]
         node.succeed("restore", job)
         awaited(node, job, "$attempt:pay:1")
     assert "next attempt of pay" in table(node, "list") and "pay: retrying after 1 attempt, until" in table(node, "show", job)
     assert "attempt 1 of step pay has failed" in table(node, "explain", job)
-
-
-def test_options_of_attempts_need_strict(node: Board) -> None:
-    job = post(node, "order", "--max-failures", 1)
-    with working(node, "jobboard step run pay --attempts 2 -- touch paid"):
-        assert "--strict" in until(node, job, "state", "TRASHED")["last_failure"]
-    assert not (node.folder / "paid").exists()
 
 
 @pytest.mark.long
@@ -92,7 +96,7 @@ def test_a_time_limit_stops_a_step_and_its_descendants(node: Board) -> None:
         jobboard step run slow --attempts 1 -- sh -c 'sleep 1000; true'
     """
     job, idle = post(node, "slow"), post(node, "idle", "--max-failures", 1)
-    with strictly(node, script, "--max-run", "5s"):
+    with working(node, script, "--max-run", "5s"):
         trashed = steps(until(node, job, "state", "TRASHED"))
         assert until(node, idle, "state", "TRASHED")["last_failure"] == "ran longer than 5s"
         assert "did not end" in until(node, post(node, "deaf"), "held")["held"]["reason"]
@@ -107,7 +111,7 @@ def test_a_stopping_worker_lets_a_step_end_and_begins_no_other(node: Board) -> N
         jobboard step run second -- true
     """
     job = post(node, "chain")
-    with strictly(node, script):
+    with working(node, script):
         wait_for((node.folder / "begun").exists, "the first step")
     left = show(node, job)
     assert (left["state"], left["claims"], left["failures"], list(steps(left))) == ("UNCLAIMED", 0, 0, ["first"])
@@ -120,28 +124,8 @@ def test_a_step_in_the_background_outlasts_a_script_that_has_to_wait(node: Board
         jobboard step wait approval
     """
     job = post(node, "order")
-    with strictly(node, script):
+    with working(node, script):
         assert steps(awaited(node, job, "approval"))["slow"]["state"] == "done"
-
-
-def test_a_post_is_a_step_or_an_error_and_without_strict_a_warning(node: Board) -> None:
-    script = """
-        set -e
-        jobboard step run mail -- jobboard post mail --board "$JOBBOARD_BOARD.mail"
-        jobboard step wait approval
-        jobboard post fax --board "$JOBBOARD_BOARD.mail"
-    """
-    mail = node.environment["JOBBOARD_BOARD"] + ".mail"
-    job = post(node, "strict")
-    node.succeed("signal", job, "approval")
-    with strictly(node, script):
-        assert "jobboard step run NAME -- jobboard post" in until(node, job, "state", "TRASHED")["last_failure"]
-    assert [each["name"] for each in node.ask("list", "--board", mail)] == ["mail"]
-    with working(node, script) as log:
-        for job in (post(node, "lax"), post(node, "lax")):
-            node.succeed("signal", awaited(node, job, "approval")["uuid"], "approval")
-            node.succeed("wait", job)
-    assert len([line for line in log if "between steps" in line and "--strict" in line]) == 1
 
 
 def test_a_child_is_compensated_before_its_next_try(node: Board) -> None:
@@ -153,7 +137,7 @@ def test_a_child_is_compensated_before_its_next_try(node: Board) -> None:
         jobboard step call first book --on-trash undo || jobboard step call second book
     """
     job = post(node, "trip")
-    with strictly(node, script):
+    with working(node, script):
         assert "on_trash" in until(node, job, "held")["held"]["reason"]
         (node.folder / "go").touch()
         node.succeed("wait", job)
@@ -171,7 +155,7 @@ def test_on_trash_sees_the_result_of_a_child_that_finished_despite_the_cancel(no
         esac
     """
     job = post(node, "order", "--on-trash", "refund")
-    with strictly(node, script, "--lease", "8s"):
+    with working(node, script, "--lease", "8s"):
         wait_for((node.folder / "charging").exists, "the child")
         node.succeed("cancel", job)
         node.succeed("wait", until(node, job, "on_trash_job")["on_trash_job"])
@@ -205,7 +189,7 @@ def check(node: Board, script: str, *options: object) -> Any:
 @pytest.mark.long
 def test_a_check_finds_each_misfit_and_writes_nothing(node: Board) -> None:
     job = post(node, "order")
-    with strictly(node, OLD):
+    with working(node, OLD):
         before = awaited(node, job, "approval")
     (node.folder / "jobs.json").write_text(node.succeed("list", "--with-steps", "-o", "json").stdout)
     for reason, change in MISFITS.items():
@@ -229,17 +213,17 @@ def test_a_misfit_that_is_deployed_anyway_holds_its_jobs_until_it_is_rolled_back
     new = OLD.replace("set -e", "").replace("signal:yes", "signal:yes signal:cancel") + "jobboard step run after -- touch after"
     job = post(node, "order", "--on-trash", "refund")
     node.succeed("signal", job, "approval")
-    with strictly(node, OLD):
+    with working(node, OLD):
         awaited(node, job, "reply[0]")
     assert "race 'reply'" in check(node, new).stdout
     node.succeed("signal", job, "yes")
-    with strictly(node, new):
+    with working(node, new):
         held = until(node, job, "held")
     assert (held["failures"], held["strict"]) == (0, "required") and not (node.folder / "after").exists()
     for command in (["show", job], ["list"], ["explain", job]):
         assert "race 'reply'" in table(node, *command)
     assert "1 jobs that workers" in table(node, "board", "show", held["board"])
-    with strictly(node, OLD):
+    with working(node, OLD):
         assert "on_trash_job" not in node.ask("wait", job)[0]
     assert text(node, "charged").split().count(job) == 1
 
@@ -248,10 +232,10 @@ def test_a_race_that_a_job_has_passed_keeps_its_winner(node: Board) -> None:
     script = "set -e; jobboard step first vote {} signal:yes >vote; jobboard step wait end"
     job = post(node, "order")
     node.succeed("signal", job, "yes")
-    with strictly(node, script.format("")):
+    with working(node, script.format("")):
         awaited(node, job, "end")
     node.succeed("signal", job, "end")
-    with strictly(node, script.format("sleep:0s")):
+    with working(node, script.format("sleep:0s")):
         node.succeed("wait", job)
     assert json.loads(text(node, "vote"))["index"] == 1
 
@@ -259,29 +243,21 @@ def test_a_race_that_a_job_has_passed_keeps_its_winner(node: Board) -> None:
 def test_a_new_wait_does_not_replace_the_one_that_the_job_is_in(node: Board) -> None:
     unpaid, paid = post(node, "order"), post(node, "order")
     node.succeed("signal", paid, "payment")
-    with strictly(node, "jobboard step wait deposit"):
+    with working(node, "jobboard step wait deposit"):
         for job in (unpaid, paid):
             awaited(node, job, "deposit")
     for job in (unpaid, paid):
         node.succeed("signal", job, "deposit")
-    with strictly(node, "set -e; jobboard step run audit -- true; jobboard step wait payment"):
+    with working(node, "set -e; jobboard step run audit -- true; jobboard step wait payment"):
         for job in (unpaid, paid):
             assert "'deposit'" in until(node, job, "held")["held"]["reason"]
-
-
-def test_without_strict_a_race_does_not_get_the_winner_of_a_skipped_one_of_its_name(node: Board) -> None:
-    fetch = "jobboard step run fetch -- sh -c '[ -e ok ] || { touch ok; exit 1; }'"
-    remedy = "{ [ $? = 10 ] || exit; jobboard step first pause signal:retry sleep:200ms; exit 1; }"
-    job = post(node, "order")
-    with working(node, f"set -e; {fetch} || {remedy}; jobboard step first pause signal:approval sleep:3d"):
-        awaited(node, job, "pause#2[0]")
 
 
 def test_an_inner_step_is_tried_again_although_a_wrapper_changes_its_exit_code(node: Board) -> None:
     once = "sh -c '[ -e ok ] || { touch ok; exit 1; }'"
     (node.folder / "in.sh").write_text(f"jobboard step run in --backoff 1s -- {once} || exit 1")
     job = post(node, "order")
-    with strictly(node, "jobboard step run outer --attempts 1 -- sh in.sh"):
+    with working(node, "jobboard step run outer --attempts 1 -- sh in.sh"):
         node.succeed("wait", job)
 
 
@@ -294,11 +270,11 @@ def test_copies_keep_attempts_handled_errors_and_holds(node: Board, way: str) ->
         jobboard step run refund --backoff 1h -- false
     """
     waiting, held = post(node, "waiting"), post(node, "held")
-    with strictly(node, script):
+    with working(node, script):
         awaited(node, waiting, "$attempt:refund:1")
         awaited(node, held, "vote[0]")
     node.succeed("signal", held, "a")
-    with strictly(node, script.replace("signal:a", "signal:b")):
+    with working(node, script.replace("signal:a", "signal:b")):
         until(node, held, "held")
 
     def essence(job: Any) -> Any:
