@@ -465,21 +465,13 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: full, severity: warning}
             exp_annotations: {summary: "Cluster full keeps finished jobs for only 13h 0m 0s; raise finished_bytes."}
-  # With nodes of 0.4.0, a loss fires for an hour, although its gauge stays.
   - interval: 5m
     input_series:
-      - {series: 'jobboard_archive_lost_positions{cluster="c", node="1", part="finished"}', values: "0x3 40x40"}
       - {series: 'jobboard_archive_unavailable_positions{cluster="c", node="1", part="events"}', values: "9x3 0x40"}
       - {series: 'jobboard_archive_missing_positions{cluster="c", node="1", part="events"}', values: "9x40"}
       - {series: 'jobboard_archive_missing_positions{cluster="c", node="2", part="events"}', values: "9x3 0x40"}
       - {series: 'jobboard_archive_short_of_space{cluster="c", node="1", part="finished"}', values: "1x3 2x40"}
     alert_rule_test:
-      - eval_time: 30m
-        alertname: JobboardArchiveLost
-        exp_alerts:
-          - exp_labels: {cluster: c, part: finished, severity: critical}
-            exp_annotations: {summary: "All nodes of cluster c have lost a part of the archive (finished)."}
-      - {eval_time: 2h, alertname: JobboardArchiveLost, exp_alerts: []}
       - eval_time: 10m
         alertname: JobboardArchiveUnavailable
         exp_alerts:

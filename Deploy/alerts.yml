@@ -143,9 +143,8 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "Node {{ $labels.node }} can't read the snapshots that it writes, so its log grows until the disk is full."}
       - alert: JobboardArchiveLost
-        # It fires until `jobboard acknowledge-loss`. Nodes of 0.4.0 have only the second gauge, and it fires for an hour.
-        expr: >-
-          max by (cluster, part) (jobboard_archive_unacknowledged_positions or delta(jobboard_archive_lost_positions[1h])) > 0
+        # It fires until `jobboard acknowledge-loss`.
+        expr: max by (cluster, part) (jobboard_archive_unacknowledged_positions) > 0
         labels: {severity: critical}
         annotations: {summary: "All nodes of cluster {{ $labels.cluster }} have lost a part of the archive ({{ $labels.part }})."}
       - alert: JobboardArchiveUnavailable

@@ -8,6 +8,8 @@ x-node: &node
   restart: unless-stopped
   # A node waits up to 60 s for its disk when it stops.
   stop_grace_period: 90s
+  # For data that is older than format 6: JOBBOARD_SERVE_UPGRADE=true docker compose up -d --build
+  environment: {JOBBOARD_SERVE_UPGRADE: "${JOBBOARD_SERVE_UPGRADE:-false}"}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

@@ -9,6 +9,10 @@ imagePullPolicy: ""
 # Such as [{name: registry}].
 imagePullSecrets: []
 
+# true starts the nodes with --upgrade, for data that is older than format 6. They must all restart together: follow
+# "Upgrading older data" in Docs/Kubernetes.md. From format 6 on it has no effect.
+upgrade: false
+
 # 1, 3, 5 or 7 nodes. Changing it changes no members: follow "Growing" or "Shrinking" in Docs/Kubernetes.md.
 size: 3
 # The node of each pod, in order. Default: 1 to size. An id can't be reused, so growing again after shrinking needs new ones,
@@ -57,7 +61,7 @@ omitUserIds: false
 # How long Kubernetes caches DNS answers. Updates and evictions wait longer than this between two pods.
 dnsCacheSeconds: 30
 # How long a deleted pod keeps running while the quorum needs it, as in a rollout beside a dead machine. Default: a week.
-# It doesn't wait if no other pod is ready, or if `jobboard check quorum` gives no answer, as with the image of 0.3.0.
+# It doesn't wait if no other pod is ready, or if `jobboard check quorum` gives no answer.
 # With Karpenter, keep it far below the NodePool's terminationGracePeriod, or drains ignore the disruption budget.
 quorumWaitSeconds: 604800
 
@@ -150,7 +154,7 @@ worker:
   # true leaves the number of replicas to an autoscaler.
   autoscaled: false
   # How long running jobs may take to finish when a pod stops. `jobboard work` reads it from JOBBOARD_WORK_DRAIN. So do the
-  # libraries since 0.5.0, unless your program sets its own grace period.
+  # libraries, unless your program sets its own grace period.
   drainSeconds: 60
   runAsUser: 10001
   resources:

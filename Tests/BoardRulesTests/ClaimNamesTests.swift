@@ -40,9 +40,4 @@ import Testing
         var fixture = BoardFixture(limits: limits)
         #expect(fixture.run(Self.claim(names)).code == .invalidArgument)
     }
-
-    @Test func `names need format 5`() {
-        var fixture = BoardFixture(format: .four)
-        #expect(fixture.run(Self.claim(["a"])).code == .unsupported)
-    }
 }

@@ -36,8 +36,8 @@ struct CommandMaker {
         (operations, format) = (machine.bulkOperations.map(\.id), machine.format)
     }
 
-    /// Whether to use something that format 1 refuses, which it therefore gets only rarely.
-    mutating func usesFlow(_ percent: Int) -> Bool { random.chance(percent) && (format >= .two || random.chance(2)) }
+    /// Whether to use something of format 2.
+    mutating func usesFlow(_ percent: Int) -> Bool { random.chance(percent) && format >= .two }
 
     /// Whether to use something of format 3. Older formats draw no number, so that their commands stay the same.
     mutating func usesResults(_ percent: Int) -> Bool { format >= .three && random.chance(percent) }

@@ -169,15 +169,6 @@ import Testing
         #expect(fixture.kinds == [.abandoned] && fixture.events.map(\.failure) == [JobEvent.unstarted])
         #expect(fixture.run(abandon).code == .notClaimed && fixture.machine.job(jobID(1))?.claims == 1)
     }
-
-    @Test(arguments: DataFormat.all.filter { $0 < .four }) func `older formats refuse both`(format: DataFormat) {
-        var fixture = BoardFixture(format: format)
-        fixture.post(newJob(1))
-        _ = fixture.claim(jobID(1))
-        let abandon = Command.abandonUnstarted(ClaimCredential(job: jobID(1), who: "w1"), delayMilliseconds: nil)
-        for command in [abandon, .exchange([Self.post(2)])] { #expect(fixture.run(command).code == .unsupported) }
-        #expect(fixture.machine.lastPosition == 2)
-    }
 }
 
 extension Command {

@@ -183,10 +183,5 @@ import Testing
         #expect(board.flow(.deleteGroup(pattern: "ab*c*")).error?.message.hasPrefix("pattern, column 3") == true)
         board.post(1...1, group: "a")
         #expect(board.run(.post(board: "default", jobs: [newJob(2) { $0.group = "b" }])).code == .overloaded)
-        var old = BoardFixture(format: .one)
-        let call = SessionCommand(
-            session: old.session, sequence: 1, acknowledgedBelow: 1,
-            command: .post(board: "b", jobs: [newJob(1) { $0.group = "a" }]))
-        #expect(old.machine.foreseen(call)?.code == .unsupported && old.flow(.deleteSchedule("s")).code == .unsupported)
     }
 }

@@ -167,7 +167,10 @@ import Testing
             fixture.session = fixture.openSession()
             #expect(fixture.run(post(number), key: automatic(number)).duplicates == [false])
         }
-        #expect(fixture.run(post(6), key: automatic(6).unmarked).duplicates == [false], "a retry may have lost the mark")
+        #expect(
+            fixture.run(post(6), key: IdempotencyKey(name: automatic(6).name, content: automatic(6).content)).duplicates == [
+                false
+            ], "a retry may have lost the mark")
         #expect(fixture.run(post(1), key: Self.key(1)).duplicates == [format == .four])
         guard format == .five else { return }
         #expect(fixture.run(post(7), key: automatic(7)).duplicates == [false])

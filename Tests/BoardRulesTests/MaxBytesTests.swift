@@ -160,11 +160,7 @@ import Testing
         board.add(1, Self.call(6, bytes: 2000))
     }
 
-    @Test mutating func `max_bytes needs format 5, has a range, and stays until it is reset`() {
-        board = BoardFixture(format: .four)
-        #expect(limit(1000).code == .unsupported)
-        #expect(board.machine.status(of: "default") == nil)
-        board.machine.raise(to: .five)
+    @Test mutating func `max_bytes has a range, and stays until it is reset`() {
         #expect(limit(-1).code == .invalidArgument)
         #expect(limit(.max).code == .invalidArgument)
         limit(0)

@@ -40,16 +40,10 @@ import Testing
         #expect(try JobFilter("running>=1h").refusalForEvents != nil)
     }
 
-    @Test func `a claim from before format 6 has no start, and the filter needs that format`() throws {
+    @Test func `a claim from before format 6 has no start`() {
         var fixture = BoardFixture(format: .five)
         fixture.post(newJob(1))
         _ = fixture.claim(jobID(1))
-        let filter = try JobFilter("running>=0s")
-        let cancel = fixture.run(.startBulk(BulkRequest(board: "default", filter: filter, action: .cancel)))
-        #expect(cancel.code == .unsupported)
-        let machine = fixture.machine
-        let error = #expect(throws: JobboardError.self) { try machine.jobs(JobsQuery(board: "default", filter: filter)) }
-        #expect(error?.code == .unsupported)
         fixture.machine.raise(to: .six)
         fixture.wait(1000)
         let extended = fixture.run(extend).job

@@ -1,4 +1,4 @@
-"""The plain manifest: from 0.3.0's, with its program, to today's; changes of members; and a lost quorum."""
+"""The plain manifest: from 0.6.0's, with its program, to today's; changes of members; and a lost quorum."""
 
 import json
 
@@ -26,31 +26,30 @@ def edit(size):
 
 def install(operator):
     create, *secret = runbook("Installing with kubectl")
-    operator.type(f"cd {LAB}/released; sed -i s/jobboard:local/jobboard:0.3.0/ {MANIFEST}", create)
+    operator.type(f"cd {LAB}/released; sed -i s/jobboard:local/jobboard:0.6.0/ {MANIFEST}", create)
     operator.restrict()
     operator.type(*secret, f"cp {MANIFEST} .")
     operator.connect()
 
 
 def refuse_to_upgrade(operator):
-    with operator.load.step("0.3.0: a dead machine, and no upgrade", may_fail=BOTH):
+    with operator.load.step("0.6.0: a dead machine, and no upgrade", may_fail=BOTH):
         operator.lead_from(0)
         (machine,) = operator.power_off(0)
         until(lambda: operator.type("jobboard status", check=False), "the port forward")
         assert operator.type(*runbook("Upgrading"), check=False) is None
-        assert "jobboard:0.3.0" in operator.type("kubectl -n $ns get statefulset -o wide")
+        assert "jobboard:0.6.0" in operator.type("kubectl -n $ns get statefulset -o wide")
         machine.boot()
         operator.type("kubectl -n $ns rollout status statefulset/$name")
         operator.await_health()
 
 
 def upgrade(operator):
-    # The old pods have no preStop hook.
-    with operator.load.step("upgrading from 0.3.0", may_fail=["bare"]):
+    with operator.load.step("upgrading from 0.6.0"):
         operator.type(*runbook("Upgrading"))
         operator.await_health()
         operator.type(*blocks("Upgrading", "Finalizing"))
-        assert '"format":6' in operator.type("jobboard status -o jsonl")
+        assert '"format":7' in operator.type("jobboard status -o jsonl")
 
 
 def restart(operator):

@@ -25,7 +25,7 @@ pack "$1" "$0/project"
 gcc -shared -fPIC -o "$0/project/faulty_disk.so" Tests/Harness/faulty_disk.c
 if [ -n "$2" ]; then
     mkdir "$0/released"
-    git archive "$(cat Tests/ReleasedTests/Releases/0.3.0/commit)" | tar -x -C "$0/released"
+    git archive "$(cat Tests/ReleasedTests/Releases/0.6.0/commit)" | tar -x -C "$0/released"
     pack "$2" "$0/released"
 fi
 """

@@ -26,6 +26,8 @@ class Release(ExitStack):
         super().__init__()
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.names, self.values = (name, namespace), values
+        # The folder with each image's program, unless that is the one under test.
+        self.images = {}
         self.objects = render(values, *self.names)
         notes = output(values, "install", name, CHART, "--namespace", namespace, "--dry-run=client").split("\nNOTES:\n")[1]
         type_commands("\n".join(re.findall(r"^    (.*)", notes, re.M)), self.folder, self.objects)
@@ -77,7 +79,8 @@ class Release(ExitStack):
                 for source in sources for item in source["items"]}
 
     def relocate(self, text, pod):
-        """Moves the paths of a container into its folder."""
+        """Moves the paths of a container into its folder. Its first process is not this machine's."""
+        text = text.replace(">>/proc/1/fd/2", ">&2")
         return re.sub(r"(?<![\w/])(/etc/jobboard|/var/lib/jobboard|/backups)", rf"{self.folder / pod}\1", text)
 
     def mount(self, kind, pod):
@@ -126,6 +129,8 @@ class Release(ExitStack):
         variables = {"JOBBOARD_CONFIG": "/etc/jobboard/cluster.json", "JOBBOARD_NODE": "auto"}
         variables |= {"JOBBOARD_DATA": "/var/lib/jobboard"} | {each["name"]: each.get("value", pod) for each in container["env"]}
         variables["POD_NAMESPACE"] = self.names[1]
+        if container["image"] in self.images:
+            variables["PATH"] = f"{self.images[container['image']]}:{os.environ['PATH']}"
         words = command or container["command"] + container.get("args", [])
         command = [self.relocate(word.replace("$$", "$"), pod) for word in words]
         return self.spawn(pod, command, {name: self.relocate(value, pod) for name, value in variables.items()}, **options)

@@ -76,11 +76,9 @@ import WireFormat
         mark.fate = .purged
         (report.position, report[.finished].held, report[.finished].end) = (19, RangeSet(3..<20), 20)
         let event = JobEvent(position: 5, kind: .consumed, time: time, board: "b", job: id, name: "n")
-        var detailed = report
-        (detailed.details, detailed[.finished].synced) = (ArchiveReport.Details(), RangeSet(3..<10))
+        report[.finished].synced = RangeSet(3..<10)
         let messages: [String: ArchiveMessage] = [
-            "detailed-report": .report(detailed),
-            "report": .report(report),
+            "detailed-report": .report(report),
             "forward": .question(7, .forward(from: 1, end: 20, board: "b", JobFilter())),
             "back": .question(7, .back(from: 5, limit: 10)),
             "last": .question(7, .last(of: id, board: "b", range)),

@@ -15,6 +15,11 @@ def program():
     return os.environ["JOBBOARD"]
 
 
+def released_program():
+    """The last release's program, which Scripts/upgrade-test builds; None elsewhere."""
+    return os.environ.get("JOBBOARD_RELEASED")
+
+
 def contents(folder):
     paths = [path for path in folder.rglob("*") if path.name != "lock"]
     return {path.relative_to(folder): path.is_file() and hashlib.sha1(path.read_bytes()).digest() for path in paths}
@@ -40,10 +45,13 @@ class Cluster(Nodes):
         self.http_port = self.nodes[min(self.nodes)]["http_port"]
 
     @classmethod
-    def stored(cls, program, archive):
-        """The stopped cluster in NAME.tar.xz, with the settings of NAME.cluster.json."""
+    def stored(cls, program, archive, upgrade=True):
+        """The stopped cluster in NAME.tar.xz, with the settings of NAME.cluster.json. Its nodes upgrade data that is too old."""
         settings = json.loads(archive.with_name(archive.name.replace(".tar.xz", ".cluster.json")).read_text())
         cluster = cls(program, [node["id"] for node in settings.pop("nodes")], **settings)
+        if upgrade:
+            # Unlike the flag, this also reaches recorded commands, and earlier releases ignore it.
+            cluster.environment["JOBBOARD_SERVE_UPGRADE"] = "true"
         with tarfile.open(archive) as files:
             files.extraction_filter = getattr(tarfile, "data_filter", None)
             files.extractall(cluster.folder)

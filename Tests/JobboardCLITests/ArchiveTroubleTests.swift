@@ -60,10 +60,6 @@ import WireFormat
     }
 
     @Test func `a cluster without an archive is OK, and one that is silent is unknown`() {
-        let old = Self.check { nodes in
-            for node in 0..<3 { (nodes.all[node].formats.cluster, nodes.all[node].archive) = (3, ArchiveStatus()) }
-        }
-        #expect(old.state == .ok && old.summary.contains("upgrade finalize"))
         let empty = Self.check { nodes in
             for node in 0..<3 { (nodes.all[node].budgets, nodes.all[node].archive) = ([], ArchiveStatus()) }
         }
@@ -72,16 +68,6 @@ import WireFormat
         var leaderless = ArchiveNodes()
         (leaderless.all[0].role, leaderless.all[0].leader, leaderless.all[1].leader) = (.follower, nil, nil)
         #expect(ArchiveCheck.result(for: Array(leaderless.reports.prefix(2))).state == .unknown)
-    }
-
-    @Test func `older nodes tell a loss without its positions, and can't acknowledge it`() {
-        var nodes = ArchiveNodes()
-        nodes.dropDetails()
-        #expect(Self.check { $0 = nodes }.summary.hasSuffix("is whole; nodes of 0.4.0 don't count copies"))
-        nodes[1].lost = 40
-        let result = Self.check { $0 = nodes }
-        #expect(result.state == .critical && result.summary == "no member has the finished jobs of 40 positions: they are lost")
-        #expect(throws: JobboardError.self) { try AcknowledgeLossCommand.losses(in: nodes.all[0].archive) }
     }
 
     @Test func `only a part with a new loss is acknowledged`() throws {

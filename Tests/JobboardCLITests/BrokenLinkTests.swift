@@ -10,6 +10,7 @@ import WireFormat
     private static func statuses(_ count: UInt64, broken: [UInt64] = []) -> [NodeStatus] {
         (1...count).map { node in
             var status = NodeStatus(cluster: "c", node: node, role: node == 1 ? .leader : .follower, term: 1)
+            (status.formats.cluster, status.formats.newest) = (7, 7)
             status.leader = 1
             status.members = (1...count).map {
                 .init(node: $0, clientAddress: "h:\($0)", reachable: true, datagrams: true, durable: 0)
@@ -56,12 +57,9 @@ import WireFormat
         #expect(Self.result(stopping: node, Self.statuses(5, broken: broken)).state == (isSafe ? .ok : .critical))
     }
 
-    @Test func `of older nodes, a link is known from a newer one, or if it has no stream at all`() {
+    @Test func `a broken link counts if a third node tells of it`() {
         var statuses = Self.statuses(3)
         statuses[0].brokenLinks = [BrokenLink(from: 2, to: 3)]
-        #expect(Self.result(stopping: 1, statuses).state == .critical)
-        statuses = Self.statuses(3)
-        statuses[1].members[2].reachable = false
         #expect(Self.result(stopping: 1, statuses).state == .critical)
     }
 

@@ -11,6 +11,7 @@ import WireFormat
     private static func reports(_ change: (inout [NodeStatus?]) -> Void = { _ in }) -> [ClusterStatus.Report] {
         var nodes: [NodeStatus?] = (1...3).map { (node: UInt64) in
             var status = NodeStatus(cluster: "c", node: node, role: node == 1 ? .leader : .follower, term: 1)
+            (status.formats.cluster, status.formats.newest) = (7, 7)
             status.members = [1, 2, 3].map {
                 .init(node: $0, clientAddress: "h:\($0)", reachable: true, datagrams: true, durable: 0)
             }

@@ -1,12 +1,11 @@
 import BoardRules
 import Consensus
+import DataUpgrade
 import DiskSimulation
 import EventLog
 import NodeEngine
 import Testing
 import WireFormat
-
-@testable import JobboardCLI
 
 /// Telling data folders of 8e58e42 from later ones, also when they are damaged.
 @Suite struct LegacyDataFolderTests {

@@ -1,4 +1,4 @@
-"""Takes one node of a release through an upgrade to 3, 5 and 3 nodes, under load from clients of both versions.
+"""Takes one node of the last release through an upgrade to 3, 5 and 3 nodes, under load from clients of both versions.
 
 Scripts/upgrade-test runs it:
 
@@ -82,11 +82,6 @@ def steps(cluster, upgrade):
         cluster.start(1, program=program)
         upgrade.await_rounds()
     yield "upgraded, downgraded and upgraded, with restarts of the only node"
-    if upgrade.old_format == 1:
-        cluster.refuse(1, "upgrade finalize", "members", "add", 2, 3, "--yes")
-        cluster.list_nodes(2, 3)
-        cluster.write_file(hangup=[])
-        cluster.hangup(1, "run 'jobboard upgrade finalize' first")
     cluster.succeed("upgrade", "finalize", "--yes")
     upgrade.await_snapshots()
     yield "finalized"

@@ -63,7 +63,7 @@ class Growing(unittest.TestCase):
                 pass
 
         with ThreadPoolExecutor() as pool, Changing(3) as cluster:
-            cluster.start().succeed("upgrade", "finalize", "--yes")
+            cluster.start()
             for node in (2, 3):
                 pool.submit(connect, cluster.nodes[node]["http_port"])
             cluster.change("remove", 2, 3)
@@ -190,7 +190,7 @@ class Replacing(unittest.TestCase):
     @pytest.mark.long
     def test_an_emptied_node_rejoins_although_its_file_gains_a_node_meanwhile(self):
         with Changing(3) as cluster:
-            cluster.start().succeed("upgrade", "finalize", "--yes")
+            cluster.start()
             cluster.post(3)
             jobs = cluster.jobs()
             cluster.kill()

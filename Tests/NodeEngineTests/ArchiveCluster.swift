@@ -57,7 +57,7 @@ struct ArchiveCluster {
         let ids = options.indices.map { NodeID(UInt64($0 + 1)) }
         var settings = EngineSettings(
             cluster: "test", clientAddresses: Dictionary(uniqueKeysWithValues: ids.map { ($0, "\($0)") }))
-        (settings.newestFormat, settings.snapshotBytes, settings.archiveInterval) = (.newest, 1 << 40, 100)
+        (settings.oldestFormat, settings.snapshotBytes, settings.archiveInterval) = (format, 1 << 40, 100)
         (settings.limits.completedJobs, settings.limits.tombstones, settings.rememberedEvents) = (2, 2, 300)
         settings.erasurePause = 0
         change(&settings)
@@ -72,7 +72,7 @@ struct ArchiveCluster {
             inputs += (ids.map { .peerOffers($0, format) } + [.connectionOpened(1)]).map { (nodes.count - 1, $0) }
         }
         try wait { $0.leader != nil }
-        if format < .newest { try raise(to: format) }
+        try wait { $0.nodes.allSatisfy { $0.engine.state.machine.format == format } }
         if format >= .four, options.contains(where: { $0 != nil }) { try awaitPlans() }
     }
 

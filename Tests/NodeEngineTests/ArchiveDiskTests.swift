@@ -99,11 +99,8 @@ import WireFormat
         #expect(try cluster.storedInFiles(0..<10, at: 0) == Array(0..<10))
     }
 
-    @Test(arguments: [DataFormat.four, .five], [1, 2]) func `a node with room keeps everything while others are short`(
-        format: DataFormat, short: Int
-    ) throws {
-        var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: 3), format: format)
-        for node in 0..<3 { for peer in 1...3 { try cluster.give(.peerOffers(NodeID(UInt64(peer)), .newest), to: node) } }
+    @Test(arguments: [1, 2]) func `a node with room keeps everything while others are short`(short: Int) throws {
+        var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: 3))
         for node in 0..<short { cluster.nodes[node].files.capacity = 160 << 10 }
         for start in stride(from: 0, to: 100, by: 10) {
             try cluster.finish(start..<start + 10, padding: 1000)
@@ -121,10 +118,8 @@ import WireFormat
         #expect(cluster.nodes[2].engine.status.archive[.finished].details?.underReplicated == 0)
     }
 
-    @Test(arguments: [DataFormat.four, .five], [1, 3]) func `if no node has room, the oldest history goes and counts as lost`(
-        format: DataFormat, count: Int
-    ) throws {
-        var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: count), format: format)
+    @Test(arguments: [1, 3]) func `if no node has room, the oldest history goes and counts as lost`(count: Int) throws {
+        var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: count))
         for node in 0..<count { cluster.nodes[node].files.capacity = 160 << 10 }
         for start in stride(from: 0, to: 100, by: 10) {
             try cluster.finish(start..<start + 10, padding: 1000)
@@ -165,16 +160,6 @@ import WireFormat
             number += 1
         }
         #expect(number < 100)
-    }
-
-    @Test func `a short node relies on what a node of the last release holds`() throws {
-        var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: 3), format: .four)
-        for node in 0..<2 { cluster.nodes[node].files.capacity = 160 << 10 }
-        for start in stride(from: 0, to: 100, by: 10) {
-            try cluster.finish(start..<start + 10, padding: 1000)
-            try cluster.pass(500)
-        }
-        #expect(try cluster.storedInFiles(0..<100, at: 0).contains(90) && cluster.read([0, 50]) == ["first"])
     }
 
     @Test func `a loss is reported again if it grows after it was acknowledged`() throws {

@@ -56,10 +56,8 @@ import WireFormat
         #expect(#expect(throws: JobboardError.self) { try pages("", at: other, &cluster) }?.code == .unavailable)
     }
 
-    @Test func `other states and format 3 are refused`() throws {
+    @Test func `other states are refused`() throws {
         var cluster = try ArchiveCluster([JournalOptions()])
         #expect(#expect(throws: JobboardError.self) { try pages("state=trashed", &cluster) }?.code == .invalidArgument)
-        cluster = try ArchiveCluster(format: .three)
-        #expect(#expect(throws: JobboardError.self) { try pages("", &cluster) }?.code == .unsupported)
     }
 }

@@ -39,7 +39,7 @@ import WireFormat
                 guard case .transfer(_, .archive(let bytes)) = effect,
                     case .report(let report)? = bytes.withUnsafeBytes({ try? ArchiveMessage.decode($0) })
                 else { return nil }
-                return report.details?.number
+                return report.number
             }
             return numbers.last ?? 0
         }
@@ -50,8 +50,7 @@ import WireFormat
 
         mutating func hear(_ holding: ArchiveReport.Holding, from peer: Int, echo: UInt64 = 0) {
             var report = ArchiveReport()
-            (report.holdings, report.details) = (PerPart(all: holding), ArchiveReport.Details())
-            report.details?.heard = echo
+            (report.holdings, report.heard) = (PerPart(all: holding), echo)
             replicator.take(report, from: voters[peer - 1], context, into: &effects)
         }
 
@@ -134,7 +133,7 @@ import WireFormat
             let survey = ArchiveSurvey(
                 configuration: Configuration(voters: Self.voters), plan: plan,
                 holdings: Dictionary(uniqueKeysWithValues: zip(Self.voters, holdings)))
-            plan = planner.plan(ArchivePlanner.Facts(survey: survey, start: 1, format: .newest), now: now, freshness: 10)
+            plan = planner.plan(ArchivePlanner.Facts(survey: survey, start: 1), now: now, freshness: 10)
         }
         let short = Self.holding(80..<100, isShort: true)
         replan(Array(repeating: Self.holding(1..<100), count: 3), at: 0)

@@ -7,7 +7,7 @@ import Testing
     private static let ids = (1...3).map { NodeID($0) }
 
     /// The symptoms of three nodes, of which the first leads.
-    private func symptoms(old: [NodeID] = [], _ change: (inout [HealthReport]) -> Void) -> [Sickness?] {
+    private func symptoms(_ change: (inout [HealthReport]) -> Void) -> [Sickness?] {
         var reports = Self.ids.map { id in
             var report = HealthReport(term: 1)
             (report.isLeader, report.diskDelay) = (id == Self.ids[0], 1)
@@ -17,8 +17,8 @@ import Testing
         change(&reports)
         let diagnosis = Diagnosis(
             configuration: Configuration(voters: Self.ids),
-            reports: Dictionary(uniqueKeysWithValues: zip(Self.ids, reports).filter { !old.contains($0.0) }),
-            unreporting: old, leader: Self.ids[0], electionTimeout: 500)
+            reports: Dictionary(uniqueKeysWithValues: zip(Self.ids, reports)),
+            leader: Self.ids[0], electionTimeout: 500)
         return Self.ids.map(diagnosis.symptom)
     }
 
@@ -55,11 +55,6 @@ import Testing
     @Test(arguments: [2, nil]) func `loss counts against a node only if the others have none`(node: Int?) {
         let found = symptoms { changeLinks(of: node, in: &$0) { ($0.recentLosses, $0.losses) = (6, 12) } }
         #expect(found == [nil, nil, node == nil ? nil : .lossyLink])
-    }
-
-    @Test func `beside an older leader, only a disk that hangs is sick`() {
-        #expect(symptoms(old: [Self.ids[0], Self.ids[1]]) { $0[2].diskDelay = 900 } == [nil, nil, nil])
-        #expect(symptoms(old: [Self.ids[0], Self.ids[1]]) { $0[2].diskDelay = 4500 } == [nil, nil, .hungDisk])
     }
 
     @Test func `a queue that follows the leadership to another node is no verdict`() {

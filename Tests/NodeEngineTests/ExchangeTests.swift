@@ -109,18 +109,6 @@ import WireFormat
         #expect(Fingerprint.of(replayed.machine) == Fingerprint.of(node.engine.state.machine))
     }
 
-    @Test func `format 3 refuses exchanges, unstarted abandons and callers' sessions without an entry`() throws {
-        var node = try LoneEngine { $0.newestFormat = .three }
-        for command in [Self.post(1), Self.claim(1)] { _ = try node.ask(command) }
-        let index = node.engine.state.index
-        let claim = ClaimCredential(board: "default", job: StoringNode.id(1), who: "w")
-        let outcomes = [
-            try node.ask(.exchange([Self.post(2)])), try node.ask(.exchange([Self.post(2)]), isRepeated: true),
-            try node.ask(.abandonUnstarted(claim, delayMilliseconds: nil)), try node.open(SessionToken(high: 5, low: 6)),
-        ]
-        #expect(outcomes.codes == Array(repeating: .unsupported, count: 4) && node.engine.state.index == index)
-    }
-
     // MARK: Limits
 
     enum Shortage: CaseIterable { case memory, disk, archive }
@@ -270,14 +258,6 @@ import WireFormat
         #expect(first.codes == [nil, nil] && node.engine.state.machine.lastPosition == 2)
         #expect(try node.ask(.closeSession, in: token, number: .max - 1) == .sessionClosed)
         #expect(try node.ask(command, in: token, number: 1, isRepeated: true).refusal?.isOfRequestSession == true)
-    }
-
-    @Test func `format 3 remembers that it has refused an exchange in a session that exists`() throws {
-        var node = try LoneEngine { $0.newestFormat = .three }
-        let token = SessionToken(high: 5, low: 6)
-        try node.turn([node.request(1, .session(local: 2, token, ttlMilliseconds: 60_000, resumed: false))])
-        #expect(try node.ask(.exchange([Self.post(1)]), in: token, number: 1, isRepeated: true).refusal?.code == .unsupported)
-        #expect(node.engine.leader.noOpAnswers.count == 1)
     }
 
     @Test func `callers leave half of the sessions to others`() throws {

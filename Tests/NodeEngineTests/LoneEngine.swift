@@ -20,6 +20,7 @@ struct LoneEngine {
     private let log: EventLog
     private(set) var now: UInt64 = 1
     private(set) var replies: [Reply] = []
+    private(set) var notices: [Notice] = []
     private(set) var digestsAsked: [AppliedState] = []
     private let journal: JournalService?
     private let details: DetailsService
@@ -132,6 +133,7 @@ struct LoneEngine {
                 case .persist(let write): unwritten.append(write)
                 case .reply(let client, _) where client.request == 0: break
                 case .reply(let client, let response): replies.append(Reply(client: client, response: response))
+                case .notice(let notice): notices.append(notice)
                 case .computeDigest(let state): digestsAsked.append(state)
                 case .journal(.read(let number, let question)): journalReads.append((number, question))
                 case .journal(.tend): break

@@ -11,9 +11,9 @@ import WireFormat
 /// Results leave a memory of 100 KB for the archive, and clients can't tell.
 @Suite struct MovedResultsTests {
     private func cluster(
-        format: DataFormat = .newest, archive: JournalOptions? = JournalOptions(maxBytes: 8 << 20)
+        archive: JournalOptions? = JournalOptions(maxBytes: 8 << 20)
     ) throws -> ArchiveCluster {
-        try ArchiveCluster(Array(repeating: archive, count: 3), format: format) { settings in
+        try ArchiveCluster(Array(repeating: archive, count: 3)) { settings in
             settings.replica.memoryBytes = 100_000
             settings.limits.completedJobs = 1000
             settings.limits.largeDetailsBytes = .max
@@ -65,9 +65,8 @@ import WireFormat
         for node in cluster.nodes { try InvariantChecker(node.engine.state.machine).check() }
     }
 
-    @Test(arguments: [DataFormat.five, .newest])
-    func `without format 6 or without an archive, a full memory refuses as before`(format: DataFormat) throws {
-        var cluster = try format == .five ? cluster(format: .five) : cluster(archive: nil)
+    @Test func `without an archive, a full memory refuses results`() throws {
+        var cluster = try cluster(archive: nil)
         let error = #expect(throws: JobboardError.self) { try cluster.finish(0..<30, padding: 10_000) }
         #expect(try error?.code == .readOnly && machine(cluster).movedResultBytes == 0)
     }

@@ -62,23 +62,6 @@ import WireFormat
         #expect(node.engine.leader.claims.parked.count == 3)
     }
 
-    @Test func `before format 4 a claim loses its flag on the way to the log, and steps are refused`() throws {
-        var node = try LoneEngine { $0.newestFormat = .three }
-        let parked = node.write(Self.next(), wait: 60_000)
-        try node.turn([parked])
-        for job in [100, 1] { _ = try node.ask(.post(board: Self.board, jobs: [StoringNode.job(job)])) }
-        let byID = Command.claim(board: Self.board, job: StoringNode.id(1), who: "w", leaseMilliseconds: nil, stepSupport: .steps)
-        #expect(try node.outcome(of: parked).claimedJobs.count == 1 && node.ask(byID).claimedJobs.count == 1)
-        let calls = try node.entries().flatMap { try AppliedState.commands(in: $0, blockDecoder: node.engine.blockDecoder) }
-        #expect(calls.count { $0.command.facts.who == "w" } == 2 && !calls.contains { $0.command.needsFormatFour })
-
-        let index = node.engine.state.index
-        for command in [Self.record([NewStep("a", .unstored)]), Self.signal] {
-            #expect(try node.ask(command).refusal?.code == .unsupported)
-        }
-        #expect(node.engine.state.index == index)
-    }
-
     // MARK: The archive
 
     /// All pages of two steps.

@@ -167,8 +167,8 @@ import WireFormat
         var (acceptor, dialler) = (acceptor, dialler)
         let newer = PeerCodec.encode(
             PeerHello(
-                formats: FormatRange(7, 8), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32)))
-        let line = "no common protocol format: the other side supports formats 7 to 8, this side formats 1 to 6"
+                formats: FormatRange(8, 9), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32)))
+        let line = "no common protocol format: the other side supports formats 8 to 9, this side formats 1 to 7"
         guard case .refuse(let answer, let reason) = try Self.body(newer).withUnsafeBytes({ try acceptor.take($0) }) else {
             Issue.record("not refused")
             return
@@ -178,15 +178,27 @@ import WireFormat
         #expect(try Self.body(answer).withUnsafeBytes { try PeerCodec.decodeHello($0) }.formats == PeerHello.formats)
         let back = PeerCodec.encode(
             PeerHello(
-                formats: FormatRange(7, 8), cluster: "c", from: NodeID(2), to: NodeID(1), nonce: Array(repeating: 1, count: 32)))
+                formats: FormatRange(8, 9), cluster: "c", from: NodeID(2), to: NodeID(1), nonce: Array(repeating: 1, count: 32)))
         #expect(throws: WireError(line)) { try Self.body(back).withUnsafeBytes { try dialler.take($0) } }
+    }
+
+    @Test func `a peer from before the last release is refused, although a format is in common`() throws {
+        var acceptor = acceptor
+        let older = PeerCodec.encode(
+            PeerHello(
+                formats: FormatRange(1, 5), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32)))
+        guard case .refuse(_, let reason) = try Self.body(older).withUnsafeBytes({ try acceptor.take($0) }) else {
+            Issue.record("not refused")
+            return
+        }
+        #expect(reason == "its version is older than 0.6.0: it knows no format after 5")
     }
 
     @Test func `newer formats and unknown extensions are taken when a format is in common`() throws {
         var acceptor = acceptor
         let newer = PeerCodec.encode(
             PeerHello(
-                formats: FormatRange(1, 7), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32),
+                formats: FormatRange(1, 8), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32),
                 extensions: Self.facts([GreetingExtension(type: 77, value: [1, 2, 3])])))
         guard case .send = try Self.body(newer).withUnsafeBytes({ try acceptor.take($0) }) else {
             Issue.record("refused")

@@ -6,9 +6,9 @@ import WireFormat
 @testable import NodeServer
 
 @Suite struct SealedStreamTests {
-    private static func keys(_ role: PeerRole, stream: UInt8 = 0, format: DataFormat = .newest) -> StreamKeys {
+    private static func keys(_ role: PeerRole, stream: UInt8 = 0) -> StreamKeys {
         let greetings = [stream].withUnsafeBytes { PeerTranscript(dialer: $0, acceptor: $0) }
-        return StreamKeys(ClusterSecret("s", cluster: "c"), own: role, greetings, formats: FormatRange(1, format.rawValue))
+        return StreamKeys(ClusterSecret("s", cluster: "c"), own: role, greetings)
     }
 
     private static func sealer(stream: UInt8 = 0) -> RecordSealer { RecordSealer(keys(.dialer, stream: stream).sending) }
@@ -95,10 +95,9 @@ import WireFormat
         #expect(error == WireError("a record of \(length) bytes"))
     }
 
-    @Test func `a stream with a node of format 4 has no key for short records`() {
-        let (old, new) = (Self.keys(.dialer, format: .four), Self.keys(.dialer))
-        #expect(old.sending == RecordKeys(long: new.sending.long) && old.receiving.short == nil)
-        #expect(new.sending.short != new.sending.long && new.sending.short != new.receiving.short)
+    @Test func `short records have keys of their own`() {
+        let keys = Self.keys(.dialer)
+        #expect(keys.sending.short != keys.sending.long && keys.sending.short != keys.receiving.short)
     }
 
     @Test func `a record has these bytes`() {

@@ -58,6 +58,13 @@ import Testing
         #expect(refusal(.file(file)).contains("has 31 characters and needs at least 32; generate one with 'jobboard secret new'"))
     }
 
+    @Test func `a secret in the cluster file must be long, and the file private`() throws {
+        let strong = #""secret": "\#(ClusterSecret.fresh())","#
+        #expect(refusal(try configuration(#""secret": "short","#).secret).contains(#""secret" has 5 characters"#))
+        #expect(refusal(try configuration(strong, mode: 0o644).secret).contains("accessible to other users (mode 644)"))
+        #expect(refusal(try configuration(strong).secret) == "none")
+    }
+
     @Test func `a secret file lies beside the cluster file, and ends with its line`() throws {
         let secret = ClusterSecret.fresh()
         let file = try write("\(secret)\n", to: "secret")

@@ -1,4 +1,4 @@
-"""A finished job that 0.3.0 has left on any node can be read through all of them.
+"""A finished job that 0.3.0 has left on any node can be read through all of them after the upgrade.
 
 In `downtime`, each node was down for a while and caught up from a snapshot. In `new-disks`, one node after another started with
 an empty folder. Each entry of a record's `finished` is one run of a job: the `job` as it was stored, the position at which it was
@@ -8,6 +8,7 @@ an empty folder. Each entry of a record's `finished` is one run of a job: the `j
 import pytest
 from finished_files import holders
 from Harness.cluster import Cluster, program
+from jobboard._nodes import wait_for
 from matching import differences
 from releases import RELEASES, load
 from scenarios import get
@@ -38,17 +39,22 @@ def read(cluster, node, job, **more):
     return Conversation(cluster, cluster.nodes[node]["http_port"]).perform(step)
 
 
+def start(cluster):
+    """Reads can be unavailable until the nodes have compared their archives and filled their gaps."""
+    cluster.start()
+    wait_for(lambda: "yet to compare" not in cluster.run(["check", "archive"]).stdout, "a plan of the archive")
+    wait_for(lambda: cluster.run(["check", "lag"]).returncode == 0, "the gaps to be filled")
+
+
 def test_the_stored_nodes_have_different_gaps(name, cluster, runs):
     assert [holders(cluster, run["consumed"]) for run in runs] == [run["nodes"] for run in runs]
     assert {tuple(run["nodes"]) for run in runs} == HOLDERS[name]
 
 
 def test_every_node_finds_the_jobs_that_any_node_has(cluster, runs):
-    cluster.start()
-    repeated = {run["job"]["uuid"] for run in runs if run["fate"] == "repeated"}
+    start(cluster)
     for run in (run for run in runs if run["fate"] == "kept" and run["nodes"]):
-        # In format 3, a node that has only an earlier run answers with that one.
-        for node in run["nodes"] if run["job"]["uuid"] in repeated else cluster.nodes:
+        for node in cluster.nodes:
             # A peer that is slow to answer makes the read unavailable.
             (answer,) = read(cluster, node, run["job"], until="COMPLETE")["out"]
             assert list(differences(run["job"], answer)) == [], f"node {node}"
@@ -57,6 +63,6 @@ def test_every_node_finds_the_jobs_that_any_node_has(cluster, runs):
 def test_no_node_serves_a_purged_job_that_is_still_in_its_files(cluster, runs):
     purged = [run for run in runs if run["fate"] == "purged"]
     assert {node for run in purged for node in run["nodes"]} == set(cluster.nodes)
-    cluster.start()
+    start(cluster)
     served = [(node, run) for run in purged for node in cluster.nodes if read(cluster, node, run["job"])["exit"] != 404]
     assert served == []

@@ -1,4 +1,4 @@
-"""Data that a release wrote opens whole, or is refused untouched."""
+"""Data that a release wrote opens whole, with `--upgrade` if it is older than format 6, or is refused untouched."""
 
 import itertools
 import json
@@ -88,7 +88,12 @@ class StoredCase(unittest.TestCase):
             self.assertTrue(archives, f"{release} has no stored cluster")
             for archive in archives:
                 with self.subTest(release=release.name, cluster=archive.name), Cluster.stored(program(), archive) as cluster:
-                    self.check_whole(cluster.start(), expected_of(archive))
+                    expected = expected_of(archive)
+                    # Such a recorded answer names the format that the cluster leaves when it starts.
+                    reads = [step for step in expected["reads"] if step.get("run", [""])[0] != "upgrade"]
+                    self.check_whole(cluster.start(), expected | {"reads": reads})
+                    found = json.loads(cluster.succeed("upgrade", "status", "-o", "json").stdout)["format"]
+                    self.assertEqual(found, 6 if data_format(release) == 6 else 7)
 
 
 class StoredClusters(StoredCase):

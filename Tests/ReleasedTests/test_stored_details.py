@@ -141,7 +141,7 @@ def test_claims_stay_prolonged_after_a_jump_of_the_test_clock(release: Path) -> 
 
 
 @BOTH
-def test_the_answers_show_each_kind_of_strict_state_from_the_snapshot_and_from_the_log(release: Path, name: str) -> None:
+def test_the_answers_show_each_kind_of_state_of_attempts_from_the_snapshot_and_from_the_log(release: Path, name: str) -> None:
     reads = expected_of(release / f"{name}.tar.xz")["reads"]
     for place in PLACES:
         pages = [page for step in reads if f"/v1/boards/{place}-" in str(step.get("http")) for page in step["out"]]

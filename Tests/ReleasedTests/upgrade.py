@@ -1,4 +1,4 @@
-"""Takes a cluster of three nodes from one version to another, back, and forward for good, under load.
+"""Takes a cluster of three nodes from the last release to this version, back, and forward for good, under load.
 
 Scripts/upgrade-test runs it:
 
@@ -32,16 +32,16 @@ def json_lines(text):
     return [json.loads(line) for line in text.split("\n")[:-1]]
 
 
-def newest_format(program, client):
+def newest_format(program):
     with Cluster(program) as cluster:
-        return json.loads(cluster.start().run(["upgrade", "status", "-o", "json"], client).stdout)["nodes"][0]["newest_format"]
+        return json.loads(cluster.start().run(["upgrade", "status", "-o", "json"]).stdout)["nodes"][0]["newest_format"]
 
 
 class Load:
     """The clients of one version: a worker and a watcher that stay connected throughout, and a stream of commands."""
 
-    def __init__(self, cluster, name, program, uses_flow):
-        self.cluster, self.name, self.program, self._uses_flow = cluster, name, program, uses_flow
+    def __init__(self, cluster, name, program):
+        self.cluster, self.name, self.program = cluster, name, program
         self.posted, self.rounds, self.is_wanted = [], 0, False
         self._consumed = []
         self._record, self._events = cluster.folder / f"{name}.consumed", cluster.folder / f"{name}.events"
@@ -64,8 +64,7 @@ class Load:
             batch = "".join(json.dumps({"name": "batch", "details": os.urandom(500).hex()}) + "\n" for _ in range(20))
             self.posted += [job["uuid"] for job in self.call("post", "--from", "-", stdin=batch)]
             self._single_job()
-            if self._uses_flow:
-                self._flow()
+            self._flow()
             self.rounds += 1
 
     def _single_job(self):
@@ -109,9 +108,8 @@ class Upgrade:
         self.cluster, self.programs = cluster, programs
         self.versions = dict.fromkeys(cluster.nodes, "old")
         self._running = []
-        self.old_format = newest_format(programs["old"], client=programs["new"])
-        self.raises_format = newest_format(programs["new"], client=programs["new"]) > self.old_format
-        self.loads = [Load(cluster, name, program, uses_flow=self.old_format >= 2) for name, program in programs.items()]
+        self.raises_format = newest_format(programs["new"]) > newest_format(programs["old"])
+        self.loads = [Load(cluster, name, program) for name, program in programs.items()]
 
     def statuses(self):
         """Asks with the old client, which must understand the nodes of both versions."""
@@ -233,8 +231,7 @@ def finalize(upgrade):
         cluster.start(1, program=upgrade.programs[upgrade.versions[1]])
         upgrade.await_rounds()
     upgrade.check()
-    if upgrade.old_format >= 3:
-        upgrade.check_results()
+    upgrade.check_results()
 
 
 def main():

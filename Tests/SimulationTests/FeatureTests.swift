@@ -11,11 +11,11 @@ import Testing
     }
 
     @Test func `features are drawn independently of each other`() {
-        // Among the runs that can reach format 2, since flow control and changes of members need it.
+        // Runs with old data have no limits of memory.
         let draws: [[Bool]] = (1...4000 as ClosedRange<UInt64>).compactMap { seed in
             let plan = FaultPlan(seed: seed)
             let work = Workload(seed: seed, plan: plan)
-            guard plan.lastFormat >= .two else { return nil }
+            guard !plan.hasOldData else { return nil }
             return [
                 plan.firstFormat < .newest, plan.memberChangeEvery > 0, plan.smallBudgets > 0, work.hasFlow, work.hasNames,
                 work.hasSettings, work.hasBulk, work.hasIdempotencyKeys, work.hasSessions, work.memoryScale > 0, work.hasJournals,
@@ -42,7 +42,7 @@ import Testing
     }
 
     @Test(arguments: [
-        (DataFormat.one, 0, Feature.olderFormat), (.one, 50, .upgrade), (.newest, 0, .newestFormat),
+        (DataFormat.six, 0, Feature.olderFormat), (.six, 50, .upgrade), (.one, 50, .upgrade), (.newest, 0, .newestFormat),
     ])
     func `a run has the formats of its plan`(first: DataFormat, upgradeEvery: Int, expected: Feature) throws {
         var plan = FaultPlan()

@@ -24,7 +24,9 @@ import WireFormat
             EntryDraft(
                 kind: .snapshotMark, term: 1, index: 1, time: 1_700_000_000_000, firstCommand: 0, commandCount: 0,
                 parent: EntrySummary.beforeFirst.digest, payload: []), cluster: Self.tag)
-        let settings = EngineSettings(cluster: "three", clientAddresses: [:])
+        var settings = EngineSettings(cluster: "three", clientAddresses: [:])
+        // So the leader logs no entry for a new format.
+        settings.oldestFormat = .one
         let blockDecoder = BlockDecoder { try? BlockCodec.payload(of: $0) }
         var state = AppliedState(limits: settings.limits, rememberedEvents: settings.rememberedEvents)
         _ = try state.replay(entry, blockDecoder: blockDecoder)

@@ -35,8 +35,6 @@ extension StoredMessages {
         "group",
         "group %",
         "group % on board % would exceed its max_jobs of %",
-        "groups, schedules, dependencies, quotas, max_delay and retry_order need format 2; upgrade all nodes "
-            + "and run 'jobboard upgrade finalize'",
         "has used up its rate until %",
         "is at its limit of running jobs",
         "is fifo and has an older job",

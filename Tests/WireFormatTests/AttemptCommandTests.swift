@@ -14,15 +14,12 @@ struct AttemptCommandTests {
         return bytes
     }
 
-    @Test func `a claim's support for attempts is only a flag, which an older cluster doesn't get`() throws {
+    @Test func `a claim's support for attempts is only a flag`() throws {
         var want = ClaimNext(board: "b", who: "w")
         want.stepSupport = .attempts
         #expect(try encoded(.claimNext(want)) == [5, 0, 1, 1, 0, 0xd0, 0x08, 1, 98, 1, 119, 1])
         let byID = Command.claim(board: "b", job: claim.job, who: "w", leaseMilliseconds: nil, stepSupport: .attempts)
         #expect(try encoded(byID) == [4, 0, 1, 1, 0, 0x1c] + owner)
-        let mixed = Command.exchange([byID, .claimNext(ClaimNext(board: "b", who: "w"))])
-        #expect(mixed.withoutAttemptSupport.operations.map(\.stepSupport) == [.races, .checkpoint])
-        #expect(mixed.withoutHints.operations.map(\.stepSupport) == [.steps, .checkpoint])
     }
 
     @Test func `attempts, holds and late results have these bytes`() throws {
@@ -36,7 +33,6 @@ struct AttemptCommandTests {
         ]
         for (command, start, end) in samples {
             #expect(try encoded(.workflow(command)) == start + owner + end)
-            #expect(Command.workflow(command).recordsErrors)
         }
     }
 

@@ -60,7 +60,7 @@ struct FormatFiveCommandTests {
     @Test func `an automatic key differs only in flag 1`() throws {
         let command = Command.cancel(board: "b", job: JobID(high: 1, low: 2))
         let key = try #require(IdempotencyKey("auto-1", for: command))
-        var plain = try encoded(command, key: key.unmarked)
+        var plain = try encoded(command, key: IdempotencyKey(name: key.name, content: key.content))
         #expect(plain[1] == 0b01 && IdempotencyKey("order-1", for: command)?.isAutomatic == false)
         plain[1] = 0b11
         #expect(try encoded(command, key: key) == plain)

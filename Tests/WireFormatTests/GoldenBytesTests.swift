@@ -24,7 +24,6 @@ struct GoldenBytesTests {
     @Test func `the messages about groups, schedules and dependencies are read back`() throws {
         for (sample, encoded) in zip(GoldenSamples.flowCommands, GoldenSamples.flow.commands) {
             #expect(try encoded.bytes.withUnsafeBytes { try CommandCodec.decode($0, count: 1) }[0].command == sample.value)
-            #expect(sample.value.needsFormatTwo, "\(sample.name)")
         }
         for (sample, encoded) in zip(GoldenSamples.flowQueries, GoldenSamples.flow.requests) {
             let request = try body(of: encoded.bytes).withUnsafeBytes { try ClientCodec.decodeRequest($0) }.request

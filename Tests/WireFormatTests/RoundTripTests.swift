@@ -19,7 +19,6 @@ struct RoundTripTests {
         for _ in 0..<200 {
             let calls = dice.resultCalls()
             #expect(try CommandCodec.encode(calls).withUnsafeBytes { try CommandCodec.decode($0, count: calls.count) } == calls)
-            for call in calls { #expect(call.command.needsFormatThree) }
             for request in dice.resultRequests() {
                 #expect(try body(of: request, number: 1).withUnsafeBytes { try ClientCodec.decodeRequest($0) }.request == request)
             }
@@ -35,7 +34,6 @@ struct RoundTripTests {
         for _ in 0..<200 {
             for call in dice.exchangeCalls() {
                 #expect(try CommandCodec.encode([call]).withUnsafeBytes { try CommandCodec.decode($0, count: 1) } == [call])
-                #expect(call.command.needsFormatFour)
             }
             for request in dice.exchangeRequests() {
                 #expect(try body(of: request, number: 1).withUnsafeBytes { try ClientCodec.decodeRequest($0) }.request == request)
@@ -52,7 +50,6 @@ struct RoundTripTests {
         for _ in 0..<100 {
             for call in dice.workflowCalls() {
                 #expect(try CommandCodec.encode([call]).withUnsafeBytes { try CommandCodec.decode($0, count: 1) } == [call])
-                #expect(call.command.needsFormatFour)
             }
             for call in dice.raceCalls() {
                 #expect(try CommandCodec.encode([call]).withUnsafeBytes { try CommandCodec.decode($0, count: 1) } == [call])

@@ -71,6 +71,9 @@ spec:
             - {name: JOBBOARD_NODE, value: auto}
             - {name: JOBBOARD_DATA, value: /var/lib/jobboard/data}
             - {name: JOBBOARD_LOG_FORMAT, value: json}
+            {{- if .Values.upgrade }}
+            - {name: JOBBOARD_SERVE_UPGRADE, value: "true"}
+            {{- end }}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
           ports:
             - {name: peer, containerPort: 7101}

@@ -12,7 +12,6 @@ package enum Message: Sendable, Equatable {
     case readIndexReply(ReadIndexReply)
     case snapshotOffer(SnapshotOffer)
     case timeoutNow(TimeoutNow)
-    /// Only between nodes that know format 5.
     indirect case health(HealthReport)
 }
 

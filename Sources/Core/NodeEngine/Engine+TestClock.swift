@@ -22,7 +22,7 @@ extension Engine {
             return .failed(
                 JobboardError(.unsupported, "this node has no test clock; start one with 'jobboard serve --test-clock'"))
         }
-        guard state.machine.format.has(.testClock), !isDriving, mayProposeStep, leader.writes.isEmpty,
+        guard !isDriving, mayProposeStep, leader.writes.isEmpty,
             state.index == replica.log.lastIndex
         else { return .ready(false) }
         let now = replica.stamp()

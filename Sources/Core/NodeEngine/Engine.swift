@@ -56,8 +56,7 @@ package struct Engine: Sendable {
         snapshots = Snapshots(schedule: SnapshotSchedule(settings, jobBytes: state.machine.jobBytes))
         repair = BlockRepair(peers: replica.peers)
         health = HealthMonitor(settings.replica)
-        routes = PeerRoutes(
-            peers: replica.peers, openFor: 3 * settings.replica.heartbeat, startedEmpty: replica.log.lastIndex == 0)
+        routes = PeerRoutes(peers: replica.peers, openFor: 3 * settings.replica.heartbeat)
         routes.directory.addresses = settings.clientAddresses
         archive = ArchiveReplicator(id: replica.id, settings, mark: mark ?? 0)
         details = Details(settings, mark: mark ?? 0)
@@ -94,7 +93,7 @@ package struct Engine: Sendable {
         expireParked()
         buildNameIndexes()
         serveParkedClaims()
-        raiseFormatOfNewCluster()
+        if !servesClients { leaveOldFormat() }
         sealBatches()
         proposeBulkStep()
         proposeScheduleSteps()
@@ -230,6 +229,7 @@ package struct Engine: Sendable {
             }
         }
         if details.isInUse { tickDetails() }
+        if !servesClients { reportOldFormat() }
         expireSilentSessions()
         proposeTickWhenDue()
         proposeMarkWhenDue()
@@ -297,10 +297,9 @@ package struct Engine: Sendable {
     }
 
     /// The cluster's time, as far as this node can tell. Its own clock may be wrong, and log time stands still while the cluster
-    /// is quiet. Before format 4, a follower knows no other clock.
+    /// is quiet.
     var time: JobTimestamp {
-        let voters = state.machine.hasArchive ? replica.configuration.voters : []
-        let time = leader.term > 0 ? replica.stamp() : archive.agreedTime(among: voters, now: turn.now)
+        let time = leader.term > 0 ? replica.stamp() : archive.agreedTime(among: replica.configuration.voters, now: turn.now)
         return max(state.machine.now, JobTimestamp(milliseconds: Int64(clamping: time)))
     }
 

@@ -81,6 +81,10 @@ package struct EngineSettings: Sendable {
     package var timeZoneFile: @Sendable (String) -> [UInt8]? = { _ in nil }
     /// The newest format that the node offers. The cluster's format rises only to one that all nodes offer.
     package var newestFormat = DataFormat.newest
+    /// The oldest one in which it serves clients. Only tests and the simulator lower it, to write the data of earlier releases.
+    package var oldestFormat = DataFormat.oldestServed
+    /// As the leader of a cluster with a still older format, the node raises that instead of stopping.
+    package var upgrades = false
     /// The folder has finished jobs from before they were turned off. Nothing reads or erases them.
     package var hasUnusedFinishedFiles = false
     package var cluster: String

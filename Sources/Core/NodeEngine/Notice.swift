@@ -51,6 +51,10 @@ package enum Notice: Sendable, Equatable {
     case health(NodeID, Sickness?)
     /// The cluster's format has risen.
     case format(DataFormat)
+    /// The node's state has a format that is too old to be served. `reason`: what it waits for.
+    case notServing(DataFormat, reason: String)
+    /// This leader may neither serve the cluster's format nor raise it. It must stop, so that an older version can lead.
+    case tooOldToLead(DataFormat)
     /// A step of a change of members is committed.
     case members(Configuration)
     /// The cluster file lacks these members, so they can't be reached.

@@ -14,8 +14,17 @@ package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
     case five = 5
     /// Lets results that the archive has leave a memory that is nearly full.
     case six = 6
+    /// Has the rules and bytes of format 6.
+    case seven = 7
 
-    package static let newest = DataFormat.six
+    package static let newest = DataFormat.seven
+    /// Nodes serve clients in this format and the newest, which is what a rolling upgrade needs. They only replay older ones.
+    package static let oldestServed = DataFormat.six
+
+    /// What an operator can do about a cluster whose format is not served.
+    package static let waysOn =
+        "either run 0.6.0 on all nodes and then 'jobboard upgrade finalize', or stop all nodes and start each with "
+        + "'jobboard serve --upgrade'"
 
     /// Spelled out, since other modules can't inline a synthesised one, and the rules ask for it dozens of times for each job.
     @inlinable package var rawValue: UInt16 {
@@ -26,6 +35,7 @@ package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
         case .four: 4
         case .five: 5
         case .six: 6
+        case .seven: 7
         }
     }
 

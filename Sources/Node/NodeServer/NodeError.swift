@@ -1,3 +1,5 @@
+package import Consensus
+
 /// Why a node did not start or had to stop, in one line for people.
 package struct NodeError: Error, Sendable, CustomStringConvertible {
     package enum Code: Sendable, Equatable {
@@ -12,6 +14,13 @@ package struct NodeError: Error, Sendable, CustomStringConvertible {
 
     static func removed(_ node: some CustomStringConvertible) -> NodeError {
         NodeError(.usage, "node \(node) was removed from the cluster; its data folder is no longer needed")
+    }
+
+    package static func tooOld(_ what: String, _ format: DataFormat) -> NodeError {
+        NodeError(
+            .usage,
+            "\(what) has format \(format), but this version serves only formats \(DataFormat.oldestServed) and "
+                + "\(DataFormat.newest); \(DataFormat.waysOn)")
     }
 
     package init(_ code: Code, _ description: String) {

@@ -32,12 +32,13 @@ package final class NodeServer: Service {
 
     /// `emptyLog`: how to interpret a log in which nothing has ever happened. `logs`: the queue that `logger` writes to, whose
     /// use the node's status shows. `security`: to share it with a gateway. `entered`: told each phase, on any thread, maybe
-    /// repeatedly. `version`: the program's. Throws if the node is not in the configuration, or is to rejoin a
-    /// cluster without other nodes.
+    /// repeatedly. `version`: the program's. `upgrades`: see `EngineSettings`. Throws if the node is not in the configuration,
+    /// or is to rejoin a cluster without other nodes.
     package init(
         configuration: ClusterConfiguration, node: UInt64, dataFolder: String, emptyLog: EmptyLog = .unexplained, logger: Logger,
         security: NodeSecurity? = nil, logs: LogQueue? = nil, others: OtherConnections = .absent,
-        version: String = "", observer: (any EventObserver)? = nil, entered: @escaping @Sendable (NodePhase) -> Void = { _ in }
+        version: String = "", upgrades: Bool = false, observer: (any EventObserver)? = nil,
+        entered: @escaping @Sendable (NodePhase) -> Void = { _ in }
     ) throws(ConfigurationError) {
         let own = try configuration.node(node)
         guard emptyLog != .lost || configuration.nodes.count > 1 else {
@@ -45,7 +46,7 @@ package final class NodeServer: Service {
         }
         file = try LiveClusterFile(configuration, own: own)
         var context = try PeerContext(configuration, own: own, security: security)
-        context.version = version
+        (context.version, context.upgrades) = (version, upgrades)
         self.context = context
         self.own = own
         self.emptyLog = emptyLog
@@ -211,7 +212,7 @@ package final class NodeServer: Service {
                 if lacked != nil { try SetAside.save(disk, folder: dataFolder, version: context.version, logger: logger) }
                 return try NodeOpening.open(
                     configuration, node: NodeID(own.id), on: disk, folder: dataFolder, emptyLog: now, lacking: lacked,
-                    logger: logger)
+                    upgrades: context.upgrades, logger: logger)
             }
             switch found {
             case nil:

@@ -7,7 +7,10 @@ import NodeEngine
 package enum FolderMembers {
     /// The newest configuration; nil in format 1, and if it can't be read.
     package static func configuration(on disk: any Disk) -> Configuration? {
-        guard let report = try? EventLog.scan(disk, visit: { _ in false }) else { return nil }
+        (try? EventLog.scan(disk, visit: { _ in false })).flatMap { configuration(in: $0, on: disk) }
+    }
+
+    static func configuration(in report: LogReport, on disk: any Disk) -> Configuration? {
         if let last = report.summaries.last(where: { $0?.kind == .configuration }) ?? nil {
             var found: Configuration?
             _ = try? EventLog.scan(disk, from: last.index) { entry in

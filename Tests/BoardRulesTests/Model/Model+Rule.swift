@@ -6,8 +6,6 @@ extension Model {
         // The cases in which the formats differ.
         case replacesFailedJob, putsOffExpiringJob, keyTwiceInPost, keyOfPurgedJob, shorterPause, pauseOfOtherDirection
         case pauseOfEmptyBoard, backoff
-        // Format 1 alone.
-        case flowNeedsFormatTwo
         // From format 2 on.
         case maxDelay, retryLast, retryLastAfterBackoff, boardQuota, groupQuota, quotaOfFollowUps, tooManyGroups, tooManyPolicies
         case exactPattern, longerPrefix, policyKeepsLimits, runningLimit, rate, secondRate, burst, emptyGroupOwes, fifo
@@ -30,7 +28,7 @@ extension Model {
         static func all(in format: DataFormat) -> Set<Rule> {
             if format == .one { return Set(allCases.prefix { $0 != .maxDelay }) }
             let end: Rule? = format == .two ? .cancelOfClaimed : format == .three ? .fillsUp : format == .four ? .withdrawn : nil
-            return Set(allCases.prefix { $0 != end }).subtracting([.flowNeedsFormatTwo])
+            return Set(allCases.prefix { $0 != end })
         }
     }
 

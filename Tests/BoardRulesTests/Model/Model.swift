@@ -94,7 +94,6 @@ final class Model {
     /// `actual`: the machine's events. They decide only what the documents leave open: the uuids of a schedule's jobs, and the
     /// order in which dependants are restored.
     func run(_ command: Command, actual: [JobEvent]) throws -> [Answer]? {
-        try require(format >= .two || !usesFlow(command), else: .unsupported, by: .flowNeedsFormatTwo)
         defer { settle() }
         func jobs(_ kind: JobEvent.Kind) -> [JobID] {
             actual.filter { $0.kind == kind && (kind != .posted || $0.name != Self.hookName) }.compactMap(\.job)
@@ -107,7 +106,6 @@ final class Model {
             want.stepSupport = stepSupport
             return [try claim(id, want)]
         case .workflow(.atMostOnce(let claim, let lease, let progress, let checkpoint)):
-            try require(format >= .six, else: .unsupported)
             let item = try held(claim)
             item.claim?.isLast = true
             extend(item, lease: lease, progress: progress, checkpoint: checkpoint)
@@ -176,17 +174,6 @@ final class Model {
         case .openSession, .closeSession: preconditionFailure("the model has no sessions that number requests")
         }
         return nil
-    }
-
-    private func usesFlow(_ command: Command) -> Bool {
-        switch command {
-        case .flow, .revive, .cancel, .purgeFinished: true
-        case .post(_, let jobs), .consume(_, _, let jobs):
-            jobs.contains { $0.group != nil || !$0.after.isEmpty || $0.afterGroup != nil || $0.maxDelay != nil }
-        case .configure(_, let settings, _): settings.maxJobs != nil || settings.retryOrder != nil
-        case .startBulk(let want): want.filter.terms.contains { if case .group = $0 { true } else { false } }
-        default: false
-        }
     }
 
     // MARK: Time

@@ -78,7 +78,7 @@ struct ModelRun {
     }
 
     private mutating func run(_ command: Command, key: IdempotencyKey?) throws {
-        let invalid = fixture.machine.validator.validate(command).flatMap { $0.code == .unsupported ? nil : $0 }
+        let invalid = fixture.machine.validator.validate(command)
         if case .claimNext(let want) = command, want.names.isEmpty, want.minRank == 0, invalid == nil {
             let explained = Explainer(fixture.machine).explain(want).job?.id.low
             try ModelDifference.check("the job that a claim is said to get", explained, model.next(for: want)?.id.low)

@@ -164,24 +164,4 @@ import Testing
         #expect(
             end.lastOutcome == ScheduleOutcome(.complete, of: id, at: board.machine.now) && end.lastSuccess == board.machine.now)
     }
-
-    @Test func `format 2 refuses what is new, with the remedy`() {
-        var board = BoardFixture(format: .two)
-        let done = FinishedJob(board.post(newJob(1))[0], consumed: 2).outline
-        let (owner, limited) = (ClaimCredential(job: jobID(1), who: "w1"), newJob(2) { $0.maxRun = .seconds(1) })
-        var restore = BulkRequest(board: "default", filter: JobFilter([JobFilter.Term]()), action: .restore)
-        restore.includesDependants = true
-        let commands: [Command] = [
-            .cancel(board: "default", job: jobID(1)), .purgeFinished(board: "default", done),
-            .flow(board: "default", .setSchedule(Schedule("s", .every(.seconds(1)), job: limited))),
-            .post(board: "default", jobs: [limited]), .consume(owner, result: nil, followUps: [limited]),
-            .extend(owner, leaseMilliseconds: nil, progress: nil, checkpoint: [0x31]), .startBulk(restore),
-            .startBulk(BulkRequest(board: "default", filter: JobFilter([JobFilter.Term]()), action: .cancel)),
-        ]
-        for command in commands {
-            let error = board.run(command).error
-            #expect(error?.code == .unsupported && error?.message.contains("upgrade finalize") == true, "\(command)")
-        }
-        #expect(board.machine.lastPosition == 1 && board.parents(1) == nil)
-    }
 }

@@ -269,13 +269,9 @@ import Testing
         #expect(board[2]?.lastFailure == BoardMachine.ranTooLong)
     }
 
-    @Test func `format 5 refuses all of it`() {
-        let validator = CommandValidator(format: .five)
+    @Test func `a hold needs a run that records errors`() {
         var want = StepRequest(board.owner(1), steps: [.value("a")])
-        want.recordsErrors = true
-        #expect(validator.validate(.workflow(.record(want)))?.message.hasPrefix("attempts need format 6") == true)
-        #expect(validator.validate(.prolongClaims(milliseconds: 1))?.code == .unsupported)
-        (want.recordsErrors, want.hold) = (false, "changed")
+        want.hold = "changed"
         #expect(CommandValidator(format: .six).validate(.workflow(.record(want)))?.code == .invalidArgument)
     }
 }

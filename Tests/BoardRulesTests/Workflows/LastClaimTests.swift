@@ -50,10 +50,4 @@ import Testing
         #expect(board.runAndCheck(.consume(board.owner(1), result: nil, followUps: [])).job?.state == .complete)
         try board.restart()
     }
-
-    @Test mutating func `format 5 has no last claims`() {
-        board = BoardFixture(format: .five)
-        board.start(1)
-        #expect(board.runAndCheck(.workflow(.atMostOnce(board.owner(1)))).code == .unsupported)
-    }
 }

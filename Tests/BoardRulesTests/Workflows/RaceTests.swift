@@ -110,13 +110,4 @@ import Testing
         want.stepSupport = .races
         #expect(board.runAndCheck(.claimNext(want)).jobs.map(\.id.low) == [1])
     }
-
-    @Test mutating func `format 4 refuses the new calls, and changes nothing`() {
-        board = BoardFixture(format: .four)
-        board.start(1)
-        var want = StepRequest(board.owner(1), steps: [.call(2)])
-        want.isRace = true
-        #expect(board.runAndCheck(.workflow(.record(want))).code == .unsupported && continueWith().code == .unsupported)
-        #expect(board[1]?.state == .claimed && board[2] == nil)
-    }
 }

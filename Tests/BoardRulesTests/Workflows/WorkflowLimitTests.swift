@@ -105,21 +105,10 @@ import Testing
         }
     }
 
-    @Test mutating func `format 3 refuses everything about workflows, and keeps its sizes`() {
+    @Test mutating func `format 3 keeps its sizes`() {
         board = BoardFixture(format: .three)
         board.post(newJob(1), newJob(2))
         _ = board.claim(jobID(1))
-        let hooked = newJob(3) { $0.onTrash = newJob(0) }
-        let commands: [Command] = [
-            .workflow(.record(StepRequest(board.owner(1), steps: [.value("a")]))),
-            .workflow(.signal(board: "default", to: .job(jobID(1)), name: "go", value: [])),
-            .workflow(.restore(board: "default", job: jobID(1), .afresh, revives: false)),
-            .post(board: "default", jobs: [hooked]), .consume(board.owner(1), result: nil, followUps: [hooked]),
-            .flow(board: "default", .setSchedule(Schedule("s", .every(.seconds(1)), job: hooked))),
-            .startBulk(BulkRequest(board: "default", filter: JobFilter([.waitsFor("*")]), action: .trash)),
-            .claim(board: "default", job: jobID(2), who: "w1", leaseMilliseconds: nil, stepSupport: .steps),
-        ]
-        for command in commands { #expect(board.run(command).code == .unsupported, "\(command)") }
         let large = jsonText(bytes: 256 << 10 + 1)
         let post = Command.post(board: "default", jobs: [newJob(4) { $0.details = Array(large.utf8) }])
         #expect(board.run(post).error?.message == "the details may have 262144 bytes, not 262145")

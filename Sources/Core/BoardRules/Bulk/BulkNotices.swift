@@ -1,4 +1,4 @@
-/// What the commands for single jobs would say about the jobs of a bulk operation. Nodes of 0.5.0 report nothing.
+/// What the commands for single jobs would say about the jobs of a bulk operation.
 public struct BulkNotices: Sendable, Equatable {
     /// About the jobs that run again, or are deleted: the first ten of each kind.
     public package(set) var warnings: [BulkNotice] = []

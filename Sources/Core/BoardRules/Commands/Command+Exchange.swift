@@ -25,17 +25,6 @@ extension Command {
         default: false
         }
     }
-
-    /// Whether the command has a tag or a field that format 3 lacks.
-    package var needsFormatFour: Bool {
-        switch self {
-        case .exchange, .refuse, .abandonUnstarted, .workflow: true
-        case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].workflow != nil }
-        case .flow(_, .setSchedule(let schedule)): schedule.job.workflow != nil
-        case .startBulk(let want): want.filter.terms.contains { $0.field == .waitsFor }
-        default: stepSupport > .checkpoint
-        }
-    }
 }
 
 extension NewJob {

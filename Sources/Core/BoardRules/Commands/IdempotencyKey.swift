@@ -25,9 +25,6 @@ package final class IdempotencyKey: Sendable, Equatable {
         self.isAutomatic = isAutomatic
     }
 
-    /// The same key, as nodes before format 5 can decode it.
-    package var unmarked: IdempotencyKey { IdempotencyKey(name: name, content: content) }
-
     package static func == (left: IdempotencyKey, right: IdempotencyKey) -> Bool {
         left === right || left.name == right.name && left.content == right.content && left.isAutomatic == right.isAutomatic
     }

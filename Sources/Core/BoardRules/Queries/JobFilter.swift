@@ -126,8 +126,6 @@ extension JobFilter {
     /// The longest text in a condition.
     package var longestValue: String? { terms.compactMap(\.value).max { $0.utf8.count < $1.utf8.count } }
 
-    package var needsRunningTime: Bool { terms.contains { $0.field == .running } }
-
     package var priorities: JobPriorities {
         for case .priority(let priorities) in terms { return priorities }
         return []

@@ -8,7 +8,7 @@ public struct JobsQuery: Sendable, Equatable {
     public var limit: Int
     /// The cursor of the previous page; nil for the first one.
     public var cursor: Cursor?
-    /// Lists the most recently posted job first, whatever its priority. Nodes of 0.1.0 refuse this as `unsupported`.
+    /// Lists the most recently posted job first, whatever its priority.
     public var isNewestFirst = false
     /// Lists the complete jobs in the archive with their details and results, the most recently consumed first. Clusters that
     /// don't have format 4 refuse this as `unsupported`.

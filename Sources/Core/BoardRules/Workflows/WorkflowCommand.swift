@@ -83,6 +83,9 @@ package struct StepRequest: Sendable, Equatable {
 
     package var boardOfChildren: String { childBoard ?? claim.board }
     package var children: [NewJob] { steps.compactMap(\.child) }
+    package var hasAttemptFields: Bool {
+        hold != nil || !handled.isEmpty || steps.contains { $0.attemptOf != nil || $0.runMilliseconds > 0 }
+    }
 
     /// The request with other JSON values and children.
     package func mapping(values: ([UInt8]) -> [UInt8] = { $0 }, children: (NewJob) -> NewJob) -> Command {

@@ -1,7 +1,7 @@
 package import Primitives
 
 /// What each format adds. A log is replayed with the features of its own time, and a cluster goes without the newer ones until it
-/// is finalized. `Docs/Upgrading.md` describes those that users can notice.
+/// is finalized.
 package enum FormatFeature {
     /// Groups, schedules and dependencies.
     case flow
@@ -28,8 +28,6 @@ package enum FormatFeature {
 
     /// The cluster's history has a mark, which tells it from other clusters of the same name.
     case historyMark
-    /// Cancelling, `max_run`, checkpoints, and bulk operations with dependants.
-    case runControl
     /// Complete jobs are pinned and stored on disk, and a busy board forgets its own first. Before, the oldest of any board goes.
     case storedResults
     /// Jobs keep their parents, groups count their parts, and a purged part stays a failure.
@@ -49,21 +47,11 @@ package enum FormatFeature {
     case archive
     /// Steps, signals, children and hooks, and details and results of more than 256 KiB.
     case workflows
-    /// Exchanges, and the sessions that callers name by a key.
-    case exchanges
 
     /// Purges are listed until every member has erased them, and a bulk purge includes a job's earlier runs.
     case purgeLedger
-    /// An operator can acknowledge any loss in the archive.
-    case acknowledgedLosses
-    /// Nodes tell each other how healthy they are.
-    case healthReports
     /// Every node keeps room on its disk for a postponed snapshot.
     case roomForBacklog
-    /// Commands may carry hints, and the other options that `refusalBeforeFormatFive` names.
-    case commandHints
-    /// A board can be given a limit in bytes.
-    case maxBytes
     /// The idempotency keys that libraries make up have a table apart from the users' own.
     case automaticKeys
     /// Steps have an order, events name them, and a consume reports the signals that it drops.
@@ -93,8 +81,6 @@ package enum FormatFeature {
     case detailsOnDisk
     /// Attempts, recorded errors and holds.
     case attempts
-    /// Claims can be prolonged, so that they survive a jump of a test clock.
-    case testClock
     /// A claimed job knows when its claim began.
     case runningTime
     /// A claim can be made its job's last.
@@ -108,16 +94,14 @@ package enum FormatFeature {
         case .flow, .memberChanges, .freeBoardNames, .pausesOfNewBoards, .longestPause, .backoffJitter, .freshReplacements,
             .repeatedKeysInPost, .purgedKeys, .ownerlessResults, .formatInFingerprint:
             .two
-        case .historyMark, .runControl, .storedResults, .parents, .fairCascades, .keptTurns, .afterKeyHolders, .fairShares,
-            .runOutcomes:
+        case .historyMark, .storedResults, .parents, .fairCascades, .keptTurns, .afterKeyHolders, .fairShares, .runOutcomes:
             .three
-        case .archive, .workflows, .exchanges:
+        case .archive, .workflows:
             .four
-        case .purgeLedger, .acknowledgedLosses, .healthReports, .roomForBacklog, .commandHints, .maxBytes, .automaticKeys,
-            .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks, .limitsSinceProgress, .droppedOutcomes,
-            .rateRefunds:
+        case .purgeLedger, .roomForBacklog, .automaticKeys, .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren,
+            .stepsForHooks, .limitsSinceProgress, .droppedOutcomes, .rateRefunds:
             .five
-        case .movedResults, .fastChecksums, .detailsOnDisk, .attempts, .testClock, .runningTime, .atMostOnce, .movedChildren:
+        case .movedResults, .fastChecksums, .detailsOnDisk, .attempts, .runningTime, .atMostOnce, .movedChildren:
             .six
         }
     }
@@ -126,4 +110,11 @@ package enum FormatFeature {
 extension DataFormat {
     @inline(__always)
     package func has(_ feature: FormatFeature) -> Bool { rawValue >= feature.since.rawValue }
+
+    /// Refuses a request that has to wait until the cluster is finalized. `what`: the user's name for the feature.
+    package func require(_ feature: FormatFeature, for what: String) throws(JobboardError) {
+        guard !has(feature) else { return }
+        throw JobboardError(
+            .unsupported, "\(what) needs format \(feature.since); upgrade all nodes and run 'jobboard upgrade finalize'")
+    }
 }

@@ -43,14 +43,7 @@ extension BoardMachine {
         if let board = query.filter.board, board != query.board {
             throw JobboardError(.invalidArgument, "the filter names board \(board), but the list is of board \(query.board)")
         }
-        if query.filter.needsRunningTime, !format.has(.runningTime) { throw Self.runningNeedsFormatSix }
-        if query.isStored {
-            guard hasArchive else {
-                throw JobboardError(
-                    .unsupported, "listing stored jobs needs format 4: upgrade all nodes, then run 'jobboard upgrade finalize'")
-            }
-            if let refusal = query.filter.refusalForStoredJobs { throw refusal }
-        }
+        if query.isStored, let refusal = query.filter.refusalForStoredJobs { throw refusal }
         return try query.cursor.map { cursor throws(JobboardError) in try PageEnd(cursor, of: query) }
     }
 

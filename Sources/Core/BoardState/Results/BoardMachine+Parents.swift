@@ -42,7 +42,6 @@ extension BoardMachine {
     package func related(_ query: FlowQuery, of job: Job, stored: [FinishedJob], at time: JobTimestamp)
         throws(JobboardError) -> ParentsStep
     {
-        guard format.has(.parents) else { throw Self.needsFormatThree }
         func bounded(_ limit: UInt32) -> Int { Int(min(max(limit, 1), limits.pageBoards)) }
         return switch query {
         case .parents(_, let cursor, let limit):

@@ -1,8 +1,5 @@
 /// When claims began. That is a job's `lastModified` until the claim changes it, so most claims store nothing.
 extension BoardMachine {
-    static let runningNeedsFormatSix = JobboardError(
-        .unsupported, "the filter running>= needs format 6; upgrade all nodes and run 'jobboard upgrade finalize'")
-
     /// Sets the `lastModified` of a job that stays claimed.
     mutating func touchClaim(of slot: Slot) {
         let start = slots[slot].lastModified

@@ -1,11 +1,5 @@
 /// The arguments about groups, schedules and dependencies. Leaders check cron expressions and time zones before they propose.
 extension CommandValidator {
-    /// Nodes of 0.1.0 can't read such a command, so it must not reach the log before the format is raised.
-    static let flowNeedsFormatTwo = JobboardError(
-        .unsupported,
-        "groups, schedules, dependencies, quotas, max_delay and retry_order need format 2; "
-            + "upgrade all nodes and run 'jobboard upgrade finalize'")
-
     func check(_ command: FlowCommand) throws(JobboardError) {
         switch command {
         case .setGroup(let pattern, let policy, _):
@@ -75,10 +69,7 @@ extension CommandValidator {
 
     func check(maxJobs: Int?) throws(JobboardError) { try Self.check(maxJobs, "max_jobs", 0...limits.jobs) }
 
-    func check(maxBytes: Int?) throws(JobboardError) {
-        if maxBytes != nil, !format.has(.maxBytes) { throw BoardMachine.maxBytesNeedsFormatFive }
-        try Self.check(maxBytes, "max_bytes", 0...BoardLimits.maxBoardBytes)
-    }
+    func check(maxBytes: Int?) throws(JobboardError) { try Self.check(maxBytes, "max_bytes", 0...BoardLimits.maxBoardBytes) }
 
     func check(schedule name: String) throws(JobboardError) {
         try Self.demand(

@@ -1,7 +1,7 @@
 package import Primitives
 
-/// Finds the mistakes in a command that don't depend on the state of the boards: a name that is too long, details that aren't
-/// JSON, or an option that the cluster's format lacks.
+/// Finds the mistakes in a command that don't depend on the state of the boards: a name that is too long, or details that
+/// aren't JSON.
 ///
 /// A validator is made for each command, so it has only the few values that it needs. Sessions keep its refusals, which makes
 /// their texts replicated state.
@@ -36,27 +36,15 @@ package struct CommandValidator: Sendable {
 
     /// Throws `invalid_argument` or `too_large`.
     func check(_ command: Command) throws(JobboardError) {
-        if !format.has(.attempts), command.recordsErrors || command.stepSupport == .attempts { throw command.lackOfFormatSix }
-        if !format.has(.commandHints), let refusal = command.refusalBeforeFormatFive { throw refusal }
-        if !format.has(.commandHints), command.hasHints { throw .needsFormatFive("this request") }
-        if !format.has(.workflows), command.needsFormatFour { throw BoardMachine.needsFormatFour }
-        if !format.has(.runControl), command.needsFormatThree { throw BoardMachine.needsFormatThree }
-        if !format.has(.flow), command.needsFormatTwo { throw Self.flowNeedsFormatTwo }
         switch command {
         case .openSession(_, let ttl):
             guard limits.sessionTTLMilliseconds.contains(ttl) else {
                 throw Self.outside("the session's time to live", limits.sessionTTLMilliseconds)
             }
         case .closeSession, .closeOwningSession, .expireSession, .cancelBulk, .stepBulk, .stepSchedule, .planArchive,
-            .stepStoredPurge, .refuse:
+            .stepStoredPurge, .refuse, .moveResults, .holdJobs:
             break
-        case .moveResults:
-            guard format.has(.movedResults) else { throw JobboardError(.unsupported, "moving results needs format 6") }
-        case .holdJobs:
-            guard format.has(.detailsOnDisk) else { throw JobboardError(.unsupported, "holding jobs needs format 6") }
-        case .prolongClaims(let milliseconds):
-            guard format.has(.testClock) else { throw JobboardError(.unsupported, "a test clock needs format 6") }
-            try check(delay: milliseconds, "a jump of the clock")
+        case .prolongClaims(let milliseconds): try check(delay: milliseconds, "a jump of the clock")
         // Each operation is checked in its turn, so that a bad one refuses only itself.
         case .exchange(let operations):
             guard (1...limits.exchangeOperations).contains(operations.count) else {
@@ -192,7 +180,6 @@ package struct CommandValidator: Sendable {
     }
 
     func check(_ want: BulkRequest) throws(JobboardError) {
-        if want.filter.needsRunningTime, !format.has(.runningTime) { throw BoardMachine.runningNeedsFormatSix }
         try check(board: want.board)
         if let who = want.worker { try check(who: who) }
         if let refusal = want.refusal { throw refusal }
@@ -274,11 +261,9 @@ package struct CommandValidator: Sendable {
                 "a board's name has 1 to \(limits.boardNameBytes) characters out of A-Z, a-z, 0-9, '.', '_', '-'")
         }
         if let first = board.utf8.first, first < UInt8(ascii: "0") || first == UInt8(ascii: "_"), !format.has(.freeBoardNames) {
-            throw Self.nameNeedsFormatTwo
+            throw JobboardError(.invalidArgument, "a board's name begins with a letter or digit")
         }
     }
-
-    package static let nameNeedsFormatTwo = JobboardError(.invalidArgument, "a board's name begins with a letter or digit")
 
     private static func isPlain(_ name: String) -> Bool {
         let (low, high) = boardNameBytes

@@ -11,8 +11,7 @@ extension BoardMachine {
     func steps(of job: Job, settledAfter order: UInt64, limit: Int, stored: [Job], at time: JobTimestamp) throws(JobboardError)
         -> ParentsStep
     {
-        guard format.has(.stepOrder) else { throw .needsFormatFive("settled_after") }
-        return try steps(of: job, limit: limit, stored: stored, at: time) { all in
+        try steps(of: job, limit: limit, stored: stored, at: time) { all in
             all.lastOrder <= order ? [] : all.indices.filter { all[$0].order > order }.sorted { all[$0].order < all[$1].order }
         }
     }

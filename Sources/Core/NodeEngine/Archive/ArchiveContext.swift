@@ -6,8 +6,6 @@ struct ArchiveContext: Sendable {
     var now: Moment
     var configuration: Configuration
     var peers: [NodeID]
-    /// The peers that read only the reports of 0.4.0.
-    var oldPeers: [NodeID] = []
     var format = DataFormat.newest
     var plans: [ArchivePart: ArchivePlan] = [:]
     var ledger = PurgeLedger()

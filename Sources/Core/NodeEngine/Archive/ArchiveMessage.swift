@@ -8,14 +8,13 @@ package enum ArchiveMessage: Sendable, Equatable {
     case answer(UInt64, JournalAnswer)
 
     private enum Tag: UInt8 {
-        case report = 1
         case forward = 2
         case back = 3
         case last = 4
         case finished = 5
         case copy = 6
         case scan = 7
-        case detailedReport = 8
+        case report = 8
         case events = 16
         case records = 17
         case blocks = 18
@@ -39,7 +38,7 @@ package enum ArchiveMessage: Sendable, Equatable {
     }
 
     private static func append(_ report: ArchiveReport, to writer: inout ByteWriter) {
-        writer.u8((report.details == nil ? Tag.report : .detailedReport).rawValue)
+        writer.u8(Tag.report.rawValue)
         writer.varint(report.position)
         writer.bool(report[.events].isBacklogged || report[.finished].isBacklogged)
         for holding in ArchivePart.allCases.map({ report[$0] }) {
@@ -49,9 +48,8 @@ package enum ArchiveMessage: Sendable, Equatable {
             }
             writer.bool(holding.isShort)
         }
-        guard let details = report.details else { return }
-        for number in [details.number, details.heard, details.clock, details.erased] { writer.varint(number) }
-        writer.bool(details.wantsSync)
+        for number in [report.number, report.heard, report.clock, report.erased] { writer.varint(number) }
+        writer.bool(report.wantsSync)
         for part in ArchivePart.allCases {
             writer.positions(report[part].synced)
             writer.bool(report[part].isBacklogged)
@@ -154,7 +152,6 @@ package enum ArchiveMessage: Sendable, Equatable {
         let message: ArchiveMessage
         switch tag {
         case .report: message = .report(try report(at: number, &reader))
-        case .detailedReport: message = .report(try detailedReport(at: number, &reader))
         case .forward:
             let (positions, board) = (try reader.positions(), try reader.optionalString())
             message = .question(
@@ -199,26 +196,20 @@ package enum ArchiveMessage: Sendable, Equatable {
     private static func report(at position: UInt64, _ reader: inout ByteReader) throws(WireError) -> ArchiveReport {
         var report = ArchiveReport()
         report.position = position
-        let isBacklogged = try reader.bool()
+        // Whether any part is backlogged, which each part repeats below.
+        _ = try reader.bool()
         for part in ArchivePart.allCases {
             var holding = ArchiveReport.Holding()
             (holding.held, holding.end) = (try reader.positions(maxRanges: maxItems), try reader.varint())
             (holding.retired, holding.maxBytes) = (try reader.varint(), try reader.varint())
             (holding.maxAge, holding.expiry, holding.isShort) = (try reader.varint(), try reader.varint(), try reader.bool())
-            holding.isBacklogged = isBacklogged
             report[part] = holding
         }
-        return report
-    }
-
-    private static func detailedReport(at position: UInt64, _ reader: inout ByteReader) throws(WireError) -> ArchiveReport {
-        var (report, details) = (try report(at: position, &reader), ArchiveReport.Details())
-        (details.number, details.heard) = (try reader.varint(), try reader.varint())
-        (details.clock, details.erased, details.wantsSync) = (try reader.varint(), try reader.varint(), try reader.bool())
+        (report.number, report.heard) = (try reader.varint(), try reader.varint())
+        (report.clock, report.erased, report.wantsSync) = (try reader.varint(), try reader.varint(), try reader.bool())
         for part in ArchivePart.allCases {
             (report[part].synced, report[part].isBacklogged) = (try reader.positions(maxRanges: maxItems), try reader.bool())
         }
-        report.details = details
         return report
     }
 

@@ -17,7 +17,6 @@ struct ArchivePlanner: Sendable {
         var survey: ArchiveSurvey
         /// No node has stored a job before this position.
         var start: UInt64
-        var format: DataFormat
         /// All members have erased the jobs that were purged before this position; 0 if that is not worth logging.
         var erased: UInt64 = 0
     }
@@ -49,7 +48,8 @@ struct ArchivePlanner: Sendable {
             plan.lost.insert(contentsOf: oldest[0].upperBound..<oldest[1].lowerBound)
         }
         plan.erased = max(plan.erased, facts.erased)
-        acknowledge(in: &plan, facts.format, areAllHeard: areAllHeard, now: now)
+        let seen = plan.acknowledged.union(now < acknowledgement.until ? acknowledgement.positions : RangeSet())
+        plan.acknowledged = RangeSet(seen.intersection(plan.lost).ranges.suffix(ArchivePlan.maxLosses))
         // Reads begin to rely on the first plan, and must not fail for what was lost long ago.
         return isFirst && !missing.subtracting(plan.lost).isEmpty ? old : plan
     }
@@ -60,17 +60,6 @@ struct ArchivePlanner: Sendable {
         if let retired = voters.filter({ $0.maxBytes == bytes && $0.maxAge == age }).map(\.retired).max() { return retired }
         // One may allow the most bytes, and another the most days.
         return voters.count < limits.count ? 0 : voters.filter { $0.maxBytes > 0 }.map(\.retired).min() ?? 0
-    }
-
-    private func acknowledge(in plan: inout ArchivePlan, _ format: DataFormat, areAllHeard: Bool, now: UInt64) {
-        let seen = plan.acknowledged.union(now < acknowledgement.until ? acknowledgement.positions : RangeSet())
-        let lost = seen.intersection(plan.lost)
-        if format.has(.acknowledgedLosses) {
-            plan.acknowledged = RangeSet(lost.ranges.suffix(ArchivePlan.maxLosses))
-        } else if areAllHeard, let oldest = lost.ranges.first, oldest.lowerBound == plan.first {
-            // Format 4 can only let the archive begin after it.
-            plan.begin(at: oldest.upperBound)
-        }
     }
 
     /// Returns those of the positions that have been missing long enough that all reports were made since.

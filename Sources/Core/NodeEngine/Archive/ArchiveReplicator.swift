@@ -97,7 +97,7 @@ struct ArchiveReplicator: Sendable {
         submit(.store(FinishedPage(positions: end..<end, jobs: [], time: context.time)), into: &effects)
         submit(.tend(orders), into: &effects)
         // Each sync costs the files a part of a page, so there are none unless a member needs them.
-        let isWanted = context.peers.contains { reports.fresh(of: $0, now: context.now.monotonic)?.details?.wantsSync == true }
+        let isWanted = context.peers.contains { reports.fresh(of: $0, now: context.now.monotonic)?.wantsSync == true }
         if isWanted || wantsSync(context) || schedule.isFirstUpkeep { _ = syncs.request(of: &queue, into: &effects) }
         schedule.isFirstUpkeep = false
     }
@@ -209,15 +209,14 @@ struct ArchiveReplicator: Sendable {
         guard var report = reports.own else { return }
         for part in ArchivePart.allCases { report[part].isBacklogged = queue.backlogs[part] }
         reports.setOwn(report)
-        var details = ArchiveReport.Details()
-        (details.erased, details.wantsSync) = (erasure.erased(report[.finished], context), wantsSync(context))
-        reports.send(details, isPeriodic: isPeriodic, context, into: &effects)
+        let erased = erasure.erased(report[.finished], context)
+        reports.send(erased: erased, wantsSync: wantsSync(context), isPeriodic: isPeriodic, context, into: &effects)
         checkBacklogs(context)
     }
 
     mutating func take(_ report: ArchiveReport, from peer: NodeID, _ context: ArchiveContext, into effects: inout [EngineEffect])
     {
-        if report.details?.wantsSync == true, reports.last(of: peer)?.details?.wantsSync != true { hurryUpkeep() }
+        if report.wantsSync, reports.last(of: peer)?.wantsSync != true { hurryUpkeep() }
         reports.take(report, from: peer, now: context.now.monotonic)
         for part in ArchivePart.allCases where queue.isFarBehind(with: part) {
             queue.drop(part, onMajority: reports.survey(part, context).syncedByMajority, into: &effects)
@@ -259,7 +258,7 @@ struct ArchiveReplicator: Sendable {
         for part in ArchivePart.allCases {
             let survey = reports.survey(part, context)
             expiry = survey.holdings.values.map(\.expiry).filter { $0 >= context.time }.reduce(expiry, min)
-            var facts = ArchivePlanner.Facts(survey: survey, start: start, format: context.format)
+            var facts = ArchivePlanner.Facts(survey: survey, start: start)
             if part == .finished, case let erased = erasedByAll(context), context.ledger.has(before: erased) {
                 facts.erased = erased
             }
@@ -271,7 +270,7 @@ struct ArchiveReplicator: Sendable {
 
     private func erasedByAll(_ context: ArchiveContext) -> UInt64 {
         let own = reports.own.map { erasure.erased($0[.finished], context) } ?? 0
-        return context.peers.map { reports.fresh(of: $0, now: context.now.monotonic)?.details?.erased ?? 0 }.reduce(own, min)
+        return context.peers.map { reports.fresh(of: $0, now: context.now.monotonic)?.erased ?? 0 }.reduce(own, min)
     }
 
     /// The members among these that a change of voters must wait for.

@@ -5,7 +5,7 @@ package struct ArchiveReport: Sendable, Equatable {
     package struct Holding: Sendable, Equatable {
         /// What it can read.
         package var held = RangeSet<UInt64>()
-        /// What would survive a power loss. A node of 0.4.0 doesn't say.
+        /// What would survive a power loss.
         package var synced = RangeSet<UInt64>()
         /// The node has been through the positions before this one, so those that it doesn't hold are holes.
         package var end: UInt64
@@ -35,24 +35,17 @@ package struct ArchiveReport: Sendable, Equatable {
         func holes(in plan: ArchivePlan?) -> RangeSet<UInt64> { isShort ? RangeSet() : lacks(of: plan) }
     }
 
-    /// What a node of 0.4.0 neither sends nor reads.
-    package struct Details: Sendable, Equatable {
-        /// Of this report, and of the last one that the sender has from the receiver.
-        package var (number, heard): (UInt64, UInt64) = (0, 0)
-        /// The sender's wall clock.
-        package var clock: UInt64 = 0
-        /// It has erased all jobs that were purged before this position.
-        package var erased: UInt64 = 0
-        /// It has something to let go of, once its peers have synced that.
-        package var wantsSync = false
-
-        package init() {}
-    }
-
     /// The position of the last event that it has applied.
     package var position: UInt64 = 0
     package var holdings = PerPart(all: Holding())
-    package var details: Details?
+    /// Of this report, and of the last one that the sender has from the receiver.
+    package var (number, heard): (UInt64, UInt64) = (0, 0)
+    /// The sender's wall clock.
+    package var clock: UInt64 = 0
+    /// It has erased all jobs that were purged before this position.
+    package var erased: UInt64 = 0
+    /// It has something to let go of, once its peers have synced that.
+    package var wantsSync = false
 
     package init() {}
 

@@ -38,12 +38,7 @@ struct ArchiveReports: Sendable {
         return ArchiveSurvey(configuration: context.configuration, plan: context.plans[part], holdings: holdings)
     }
 
-    mutating func take(_ report: ArchiveReport, from peer: NodeID, now: UInt64) {
-        var report = report
-        // A node of 0.4.0 doesn't say what it has synced. Without its copies, no short or slow node could let go of anything.
-        if report.details == nil { for part in ArchivePart.allCases { report[part].synced = report[part].held } }
-        others[peer] = (report, now)
-    }
+    mutating func take(_ report: ArchiveReport, from peer: NodeID, now: UInt64) { others[peer] = (report, now) }
 
     mutating func setOwn(_ report: ArchiveReport) {
         (own, ownBacklogs) = (report, (report[.events].isBacklogged, report[.finished].isBacklogged))
@@ -52,17 +47,16 @@ struct ArchiveReports: Sendable {
 
     /// Sends this node's report to its peers.
     mutating func send(
-        _ details: ArchiveReport.Details, isPeriodic: Bool, _ context: ArchiveContext, into effects: inout [EngineEffect]
+        erased: UInt64, wantsSync: Bool, isPeriodic: Bool, _ context: ArchiveContext, into effects: inout [EngineEffect]
     ) {
         guard var report = own else { return }
         sent += 1
         began = began ?? context.now.monotonic
         if isPeriodic { recentPositions = recentPositions.suffix(2) + [report.position] }
-        var details = details
-        (details.number, details.clock) = (firstNumber &+ sent, context.now.wall)
+        (report.erased, report.wantsSync) = (erased, wantsSync)
+        (report.number, report.clock) = (firstNumber &+ sent, context.now.wall)
         for peer in context.peers {
-            details.heard = others[peer]?.report.details?.number ?? 0
-            report.details = context.oldPeers.contains(peer) ? nil : details
+            report.heard = others[peer]?.report.number ?? 0
             effects.append(.archive(.report(report), to: peer))
         }
     }
@@ -77,7 +71,7 @@ struct ArchiveReports: Sendable {
         guard let since = shortSince[part] else { return positions }
         let holders = survey.nodesWithRoom.compactMap { others[$0]?.report }
         for holder in holders {
-            if let heard = holder.details?.heard, heard &- firstNumber < since || heard &- firstNumber > sent { continue }
+            if holder.heard &- firstNumber < since || holder.heard &- firstNumber > sent { continue }
             positions.withRoom.formUnion(holder[part].synced)
         }
         // A node that has just started, or is cut off, knows nothing of the others' disks. Nor does it have to store anything.
@@ -105,13 +99,12 @@ struct ArchiveReports: Sendable {
         return lacking.sorted()
     }
 
-    /// The lower median of the voters' clocks, as a leader would stamp it. An unknown clock counts as early, and one of 0.4.0 as
-    /// equal to this node's.
+    /// The lower median of the voters' clocks, as a leader would stamp it. An unknown clock counts as early.
     func agreedTime(among voters: [NodeID], now: Moment) -> UInt64 {
         let clocks: [UInt64] = voters.map { voter in
             guard voter != id else { return now.wall }
             guard let (report, at) = others[voter] else { return 0 }
-            return report.details.map { $0.clock &+ (now.monotonic - at) } ?? now.wall
+            return report.clock &+ (now.monotonic - at)
         }
         return clocks.isEmpty ? now.wall : clocks.sorted()[(clocks.count - 1) / 2]
     }

@@ -7,7 +7,6 @@ import WireFormat
 extension Engine {
     var archiveContext: ArchiveContext {
         var context = ArchiveContext(now: turn.now, configuration: replica.configuration, peers: replica.peers)
-        context.oldPeers = replica.peers.filter { !min(settings.newestFormat, routes.gate.offers[$0] ?? .one).has(.purgeLedger) }
         (context.format, context.plans, context.ledger) = (state.machine.format, state.machine.archive, state.machine.purges)
         (context.position, context.recorded) = (state.machine.lastPosition, state.history.unrecorded)
         context.time = UInt64(clamping: state.machine.now.milliseconds)

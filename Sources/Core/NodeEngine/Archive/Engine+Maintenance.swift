@@ -8,12 +8,6 @@ extension Engine {
     private static let declarationTime: UInt64 = 600_000
 
     mutating func answer(_ step: MaintenanceStep) -> Response {
-        // A new test node is ready a moment before it has its format.
-        if settings.hasTestClock, !state.machine.hasArchive { return .ready(false) }
-        guard state.machine.hasArchive else {
-            let text = "this needs format 4: upgrade all nodes, then run 'jobboard upgrade finalize'"
-            return .failed(JobboardError(.unsupported, text))
-        }
         switch step {
         case .eraseLog(let index):
             guard snapshots.erasedLog < index else { return .ready(true) }
@@ -38,11 +32,6 @@ extension Engine {
         guard let plan = archivePlan(part) else { return .ready(true) }
         let open = positions.intersection(plan.lost).subtracting(plan.acknowledged)
         guard !open.isEmpty else { return .ready(true) }
-        if !state.machine.format.has(.acknowledgedLosses) {
-            let isOldest = open.contains(plan.first) && replica.peers.allSatisfy(isReachable)
-            let text = "this loss can be acknowledged only in format 5: upgrade all nodes, then run 'jobboard upgrade finalize'"
-            guard isOldest else { return .failed(JobboardError(.unsupported, text)) }
-        }
         archive.acknowledge(open, of: part, now: turn.now.monotonic)
         return .ready(false)
     }

@@ -23,7 +23,7 @@ extension Engine {
     }
 
     mutating func countRefusal(_ error: JobboardError, of call: SessionCommand) -> JobboardError {
-        guard error.code == .overloaded else { return withRemedy(error) }
+        guard error.code == .overloaded else { return error }
         let lacksKey = call.key != nil && !state.machine.hasCapacityForKey(of: RepeatedRequest(call))
         let budget = lacksKey ? .idempotencyKeys : exceededBudget(by: call.command.facts)
         return counted(error, over: budget)

@@ -6,7 +6,7 @@ import WireFormat
 extension Engine {
     /// Whether this leader may propose a command of its own.
     var mayProposeStep: Bool {
-        replica.isTermStartCommitted && turn.acceptsWrites && !replica.isTransferringLeadership && room.disk > .exhausted
+        mayPropose && room.disk > .exhausted
             && replica.log.lastIndex - replica.commit < settings.uncommittedBlocks
     }
 

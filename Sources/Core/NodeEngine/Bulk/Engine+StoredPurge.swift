@@ -15,7 +15,7 @@ struct StoredPurgeSteps: Sendable {
 }
 
 extension Engine {
-    /// Called on each tick of a leader from format 4 on.
+    /// Called on each tick of a leader.
     mutating func continueStoredPurge() {
         guard let due = leader.storedPurges.due, turn.now.monotonic >= due, state.index >= leader.storedPurges.entry,
             state.machine.runningBulkOperations > 0, mayProposeStep,
@@ -40,7 +40,7 @@ extension Engine {
         for (job, newest) in zip(jobs, newest) {
             if newest?.consumed == job.consumed, !repeated.contains(job.job.id) {
                 step.jobs.append(job.outline)
-            } else if newest?.fate == .complete, state.machine.format.has(.purgeLedger) {
+            } else if newest?.fate == .complete {
                 step.earlierRuns.append(job.outline)
             }
         }

@@ -19,28 +19,11 @@ extension Engine {
         effects.append(.reply(client, .ready(isDone)))
     }
 
-    /// A new cluster has no older version to go back to, so it starts at the newest format. To be called before commands are
-    /// proposed.
-    mutating func raiseFormatOfNewCluster() {
-        let format = settings.newestFormat
-        guard state.machine.lastPosition == 0, state.machine.format < format, routes.gate.startedEmpty,
-            replica.log.nextCommand == 0, replica.mayReconfigure, replica.configuration.phase == .stable,
-            lagging(behind: format).isEmpty
-        else { return }
-        propose(format)
-    }
-
-    /// The format is in the log, or will be before the first command of a new cluster.
-    var isGettingFormatFour: Bool {
-        replica.configuration.format.has(.exchanges)
-            || settings.newestFormat.has(.exchanges) && routes.gate.startedEmpty && replica.log.nextCommand == 0
-    }
-
     private func lagging(behind format: DataFormat) -> [NodeID] {
         replica.peers.filter { routes.gate.offers[$0] ?? .one < format }
     }
 
-    private func refusal(ofRaisingTo format: DataFormat) -> JobboardError? {
+    func refusal(ofRaisingTo format: DataFormat) -> JobboardError? {
         guard replica.configuration.phase == .stable else {
             return JobboardError(.unavailable, "a change of members is in progress; finalize when it has ended")
         }
@@ -52,21 +35,12 @@ extension Engine {
             ? nil : JobboardError(.unsupported, "upgrade \(old.asNodes) first: format \(format) needs a newer version")
     }
 
-    private mutating func propose(_ format: DataFormat) {
+    mutating func propose(_ format: DataFormat) {
         var next = replica.configuration
         if format.has(.historyMark), !next.format.has(.historyMark) {
             (next.began, next.mark) = (turn.now.wall, routes.gate.mark)
         }
         next.format = format
         drive(.reconfigure(next))
-    }
-
-    /// Adds the remedy to a refusal that only the cluster's format causes. The rule's own error is part of that format.
-    func withRemedy(_ error: JobboardError) -> JobboardError {
-        guard error == CommandValidator.nameNeedsFormatTwo, settings.newestFormat.has(.freeBoardNames) else { return error }
-        return JobboardError(
-            .unsupported,
-            "a board's name must start with a letter or digit until the cluster has format 2; "
-                + "upgrade all nodes and run 'jobboard upgrade finalize'")
     }
 }

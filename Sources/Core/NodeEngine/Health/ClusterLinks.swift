@@ -2,18 +2,9 @@ package import WireFormat
 
 /// Which nodes hear each other, according to their statuses. A link counts as broken if any node says so.
 package struct ClusterLinks: Sendable {
-    private var broken: Set<BrokenLink> = []
+    private let broken: Set<BrokenLink>
 
-    package init(_ statuses: [NodeStatus]) {
-        for status in statuses {
-            broken.formUnion(status.brokenLinks)
-            // Nodes before 0.6.0 tell only this much: no stream is open in either direction.
-            for member in status.members where !member.reachable {
-                broken.insert(BrokenLink(from: status.node, to: member.node))
-                broken.insert(BrokenLink(from: member.node, to: status.node))
-            }
-        }
-    }
+    package init(_ statuses: [NodeStatus]) { broken = Set(statuses.flatMap(\.brokenLinks)) }
 
     /// Whether `node` and those of `nodes` with which it can exchange messages are at least `majority`.
     package func connects(_ node: UInt64, toMajority majority: Int, among nodes: [UInt64]) -> Bool {

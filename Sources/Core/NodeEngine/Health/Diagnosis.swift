@@ -12,8 +12,6 @@ struct Diagnosis {
     let configuration: Configuration
     /// The fresh ones, this node's included. Only looked up.
     let reports: [NodeID: HealthReport]
-    /// The members of a version that sends no reports.
-    let unreporting: [NodeID]
     let leader: NodeID?
     let electionTimeout: UInt64
 
@@ -43,10 +41,7 @@ struct Diagnosis {
         return delays.first { limit in isQuorum { diskDelay(of: $0).map { $0 <= limit } ?? false } }
     }
 
-    /// A leader of an older version steps down if its disk takes longer than this.
-    private func diskDelay(of node: NodeID) -> UInt64? {
-        reports[node].map { UInt64($0.diskDelay) } ?? (unreporting.contains(node) ? 2 * electionTimeout : nil)
-    }
+    private func diskDelay(of node: NodeID) -> UInt64? { reports[node].map { UInt64($0.diskDelay) } }
 
     private func diskSymptom(_ report: HealthReport) -> Sickness? {
         let delay = Self.subtract(2 * UInt64(report.loopLag), from: UInt64(report.diskDelay))

@@ -7,13 +7,12 @@ import WireFormat
 extension Engine {
     /// Called on each tick.
     mutating func tendHealth() {
-        guard health.tick(now: turn.now.monotonic), settings.newestFormat.has(.healthReports) else { return }
+        guard health.tick(now: turn.now.monotonic) else { return }
         guard !replica.peers.isEmpty || !health.findings.isEmpty else { return }
-        let unreporting = replica.peers.filter { routes.gate.offers[$0]?.has(.healthReports) == false }
         let before = (findings: health.findings, avoided: health.avoided)
         health.readDelay = details.searches.readDelay(now: turn.now.monotonic)
-        let report = health.update(replica, unreporting: unreporting, now: turn.now.monotonic)
-        for peer in replica.peers where routes.gate.offers[peer]?.has(.healthReports) == true {
+        let report = health.update(replica, now: turn.now.monotonic)
+        for peer in replica.peers where routes.gate.offers[peer] != nil {
             let (copy, channels) = health.address(report, to: peer)
             let frame = PeerFrame(from: replica.id, hearsDatagrams: false, message: .health(copy))
             for channel in channels { effects.append(.send(to: peer, frame, via: channel)) }

@@ -64,17 +64,16 @@ struct HealthMonitor: Sendable {
         return now - lastReport.at >= timeout / 5
     }
 
-    /// Renews the findings, and returns this node's report. `unreporting`: the peers that know no reports.
-    mutating func update(_ replica: Replica, unreporting: [NodeID], now: UInt64) -> HealthReport {
-        let own = measure(replica, unreporting: unreporting, now: now)
+    /// Renews the findings, and returns this node's report.
+    mutating func update(_ replica: Replica, now: UInt64) -> HealthReport {
+        let own = measure(replica, now: now)
         var reports = [replica.id: own]
         for peer in replica.peers where links[peer]?.isFresh(now: now, timeout: timeout) == true {
             reports[peer] = links[peer]?.report
         }
         let configuration = replica.configuration
         let diagnosis = Diagnosis(
-            configuration: configuration, reports: reports, unreporting: unreporting, leader: replica.leader,
-            electionTimeout: timeout)
+            configuration: configuration, reports: reports, leader: replica.leader, electionTimeout: timeout)
         majorityDiskDelay = diagnosis.majorityDiskDelay ?? 0
         let voters = configuration.members.filter(configuration.isVoter)
         verdicts.keep(only: voters)
@@ -101,7 +100,7 @@ struct HealthMonitor: Sendable {
         return replica.diskIdleTime >= (delays.contains { $0 > Diagnosis.minDiskDelay(timeout) } ? 1 : 4) * timeout
     }
 
-    private mutating func measure(_ replica: Replica, unreporting: [NodeID], now: UInt64) -> HealthReport {
+    private mutating func measure(_ replica: Replica, now: UInt64) -> HealthReport {
         lastReport = (lastReport.number + 1, now)
         var report = HealthReport(term: replica.term)
         (report.number, report.sentAt) = lastReport
@@ -114,14 +113,9 @@ struct HealthMonitor: Sendable {
         report.isBusy = traffic.isBusy
         report.hasSyncedCommit = replica.durableIndex >= replica.commit
         if !replica.isLeader { targets = [:] }
-        // Only a leader hears from a peer that sends no reports.
-        for peer in replica.peers where replica.isLeader || !unreporting.contains(peer) {
+        for peer in replica.peers {
             var link = HealthReport.Link(node: peer)
-            if unreporting.contains(peer) {
-                link.isHeard = replica.silence(of: peer).map { $0 <= 2 * timeout } ?? false
-            } else {
-                (links[peer] ?? LinkMonitor(now: now)).measure(&link, now: now, timeout: timeout)
-            }
+            (links[peer] ?? LinkMonitor(now: now)).measure(&link, now: now, timeout: timeout)
             link.isBehind = replica.isLeader && isBehind(peer, replica, now: now)
             report.links.append(link)
         }

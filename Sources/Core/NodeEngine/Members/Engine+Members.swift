@@ -19,7 +19,8 @@ extension Engine {
     private func configuration(for change: MemberChange) throws(JobboardError) -> Configuration? {
         let (current, wanted) = (replica.configuration, Set(change.voters).sorted().map { NodeID($0) })
         guard !settings.hasTestClock else { throw JobboardError(.unsupported, "a node with a test clock stays on its own") }
-        guard current.format.has(.memberChanges) else { throw MemberChange.needsFormatTwo }
+        // A change that is stuck would block the upgrade, so it can be cancelled.
+        guard servesClients || current.phase != .stable else { throw oldFormatRefusal }
         guard wanted != current.finalVoters else { return nil }
         if current.phase == .catchingUp, wanted == current.voters, change.seen == current.index { return current.cancelled }
         guard current.phase == .stable else {

@@ -27,12 +27,11 @@ struct PeerRoutes: Sendable {
 
     private var peers: OrderedDictionary<NodeID, Peer> = [:]
     private let openFor: UInt64
-    var gate: FormatGate
+    var gate = FormatGate()
     var directory = NodeListing()
 
     /// A channel counts as open for `openFor` milliseconds after the last proof.
-    init(peers ids: [NodeID], openFor: UInt64, startedEmpty: Bool = false) {
-        gate = FormatGate(startedEmpty: startedEmpty)
+    init(peers ids: [NodeID], openFor: UInt64) {
         for id in ids { peers[id] = Peer() }
         self.openFor = openFor
     }

@@ -73,6 +73,7 @@ extension Engine {
 
     private mutating func give(_ read: Read) {
         guard reads.finish(read) else { return }
+        guard servesClients || read.kind.isAboutNode else { return reply(.failed(oldFormatRefusal), to: read.client) }
         switch read.kind {
         case .query(.digest): askForDigest(read.client)
         case .query(.backup(.archive(let part, let positions))):
@@ -249,6 +250,14 @@ extension Engine {
 }
 
 extension Read.Kind {
+    /// The answer says nothing about the boards.
+    fileprivate var isAboutNode: Bool {
+        switch self {
+        case .query(.status), .query(.caller): true
+        default: false
+        }
+    }
+
     /// The outcome to report if the answer is not made.
     fileprivate var outcome: JobboardError.Outcome {
         switch self {

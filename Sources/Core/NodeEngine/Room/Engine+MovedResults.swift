@@ -6,7 +6,7 @@ import WireFormat
 extension Engine {
     /// Whether the result that a command brings could leave memory at once.
     func mayMoveResult(of facts: CommandFacts) -> Bool {
-        guard facts.onlyAddsResult, state.machine.format.has(.movedResults), let job = facts.job, let board = facts.board,
+        guard facts.onlyAddsResult, let job = facts.job, let board = facts.board,
             !state.machine.isResultAwaited(of: job, on: board)
         else { return false }
         return archive.reliablePositions(archiveContext).contains(state.machine.lastPosition + 1)
@@ -15,7 +15,7 @@ extension Engine {
     /// Called once a turn while memory is crowded.
     mutating func proposeMoveWhenDue() {
         let now = turn.now.monotonic
-        guard state.machine.format.has(.movedResults), mayProposeStep,
+        guard mayProposeStep,
             room.moves.isDue(applied: state.index, now: now, isOverLimit: room.memory.isOverLimit),
             let wanted = room.memory.resultsToMove(used: countedBytes, leastOfResult: settings.leastMovedResult)
         else { return }

@@ -10,7 +10,7 @@ extension Engine {
     }
 
     private func minRank(on board: String) -> UInt8 {
-        guard room.memory.isTight, state.machine.format.has(.ranks) else { return 0 }
+        guard room.memory.isTight else { return 0 }
         let bytes = holds.bytes(ofWorkflowsOn: board, in: state.machine)
         let growth = bytes - (holds.earlierBytes[board] ?? bytes)
         let awaited = state.machine.awaitedJobs(on: holds.boards(calledFrom: board))

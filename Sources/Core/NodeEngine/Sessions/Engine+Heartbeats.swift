@@ -34,9 +34,7 @@ extension Engine {
 
     /// Proposes the end of sessions that were silent for too long.
     mutating func expireSilentSessions() {
-        guard replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership else {
-            return leader.heartbeats.interrupt()
-        }
+        guard mayPropose else { return leader.heartbeats.interrupt() }
         leader.heartbeats.tick(at: turn.now.monotonic, in: state.machine)
         guard room.disk > .exhausted, replica.log.lastIndex - replica.commit < settings.uncommittedBlocks else { return }
         let silent = leader.heartbeats.silentSessions(

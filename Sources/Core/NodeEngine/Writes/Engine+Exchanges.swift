@@ -13,15 +13,6 @@ extension Engine {
             haveDependencies = haveDependencies || facts.newJobs.haveDependencies
         }
         if refusesForQueueLimit(write, bodyBytes: bodyBytes, waited: false) { return }
-        // An exchange is logged with its refused operations, and an older follower couldn't decode these.
-        if !state.machine.format.has(.commandHints),
-            write.call.command.operations.contains(where: { $0.refusalBeforeFormatFive != nil })
-        {
-            write.call.command.changeOperations { if let error = $0.refusalBeforeFormatFive { $0 = .refusing(error) } }
-        }
-        if !state.machine.format.has(.attempts), write.call.command.operations.contains(where: \.recordsErrors) {
-            write.call.command.changeOperations { if $0.recordsErrors { $0 = .refusing($0.lackOfFormatSix) } }
-        }
         if haveDependencies, !state.machine.wasAnswered(write.call) {
             write.call.command.changeOperations { operation in
                 let facts = operation.facts
@@ -118,11 +109,6 @@ extension Engine {
     /// Puts the cluster's number of a caller's session into the command, or its key if the command opens it.
     mutating func identify(_ call: inout SessionCommand, inCallerSession key: SessionKey) -> JobboardError? {
         let number = state.machine.session(with: key)
-        // A new cluster may have opened the session and then stayed at an older format. Its requests go to the rules, since a
-        // refusal from here is not remembered, and a late copy could contradict it.
-        guard number != nil || state.machine.format.has(.exchanges) || isGettingFormatFour else {
-            return BoardMachine.needsFormatFour
-        }
         if case .openSession(_, let ttl) = call.command {
             call = SessionCommand(operation: .openSession(key, ttlMilliseconds: ttl))
             guard number == nil, state.machine.sessionCount >= state.machine.limits.sessions / 2 else { return nil }

@@ -13,10 +13,12 @@ extension Engine {
         }
         // Until the term's first entry is committed, this state may lack entries that earlier leaders acknowledged.
         guard isTermStartCommitted else { return deferUntilTermStart(write) }
+        guard servesClients else {
+            return isAboutToServe ? deferUntilTermStart(write) : effects.append(.reply(write.client, .failed(oldFormatRefusal)))
+        }
         if !write.isIdentified, let refusal = identify(&write) {
             return takeRead(.settled(.refused(refusal)), write.client)
         }
-        if let key = write.call.key, key.isAutomatic, !state.machine.format.has(.automaticKeys) { write.call.key = key.unmarked }
         holdBackNewWork(for: &write.call.command)
         if case .claimNext(let want) = write.call.command, admitClaim(write, want, waited: waited) { return }
         if write.call.command.isExchange { return takeExchange(write) }
@@ -58,12 +60,6 @@ extension Engine {
     private mutating func identify(_ write: inout Write) -> JobboardError? {
         write.isIdentified = true
         hashTokens(in: &write.call.command)
-        // Older nodes can't read these flags.
-        if !state.machine.format.has(.attempts) { write.call.command = write.call.command.withoutAttemptSupport }
-        if !state.machine.format.has(.commandHints) { write.call.command = write.call.command.withoutHints }
-        if !state.machine.format.has(.workflows), write.call.command.stepSupport > .checkpoint {
-            write.call.command.stepSupport = .checkpoint
-        }
         if let key = write.callerSession { return identify(&write.call, inCallerSession: key) }
         if case .openSession(let key, _) = write.call.command {
             guard write.resumes, state.machine.session(with: key) == nil else { return nil }
@@ -139,10 +135,14 @@ extension Engine {
     /// This node leads, and has nothing to do about its own sync of a new entry until a follower answers.
     package var awaitsFollowers: Bool { leads && !replica.members.isOnlyVoter && leader.writes.isEmpty }
 
+    /// This node leads, and may log entries of its own accord.
+    var mayPropose: Bool {
+        replica.isTermStartCommitted && turn.acceptsWrites && !replica.isTransferringLeadership && servesClients
+    }
+
     /// Logs the time alone if a deadline has passed and there is nothing else to log.
     mutating func proposeTickWhenDue() {
-        guard replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership, room.disk > .exhausted,
-            replica.isReadyToPropose, leader.writes.isEmpty,
+        guard mayPropose, room.disk > .exhausted, replica.isReadyToPropose, leader.writes.isEmpty,
             state.index == replica.log.lastIndex, let deadline = state.machine.nextDeadline,
             deadline.milliseconds <= Int64(clamping: replica.stamp())
         else { return }

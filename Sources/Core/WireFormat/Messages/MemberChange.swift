@@ -12,10 +12,6 @@ package struct MemberChange: Sendable, Equatable {
     /// The code of refusals that depend on the cluster's health or on another change.
     package static let refused = JobboardError.Code(rawValue: "change_refused")
 
-    package static let needsFormatTwo = JobboardError(
-        .unsupported,
-        "the members can't change until the cluster has format 2; upgrade all nodes and run 'jobboard upgrade finalize'")
-
     package init(voters: [UInt64], seen: UInt64, isDryRun: Bool = false) {
         self.voters = voters
         self.seen = seen

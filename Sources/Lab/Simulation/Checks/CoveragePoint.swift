@@ -146,6 +146,7 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case settingsChanged = "settings_changed"
     case configurationsInNewestFormat = "configurations_in_newest_format"
     case downgrades
+    case refusalsInOldFormats = "refusals_in_old_formats"
     case formatsRaised = "formats_raised"
     case learnersJoined = "learners_joined"
     case jointConfigurations = "joint_configurations"

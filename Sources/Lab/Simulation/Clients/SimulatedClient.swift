@@ -53,10 +53,13 @@ struct SimulatedClient {
     /// Chooses what to do next. `known` are jobs that any client tried to post. `format`: the cluster's.
     mutating func choose(_ random: inout SplitMix64, known: [JobID], format: DataFormat, at time: UInt64) {
         operations = []
-        choices.exchanges?.learn(format)
-        choices.workflows?.learn(format)
-        choices.flow?.learn(format)
+        choices.exchanges?.isSupported = format >= .oldestServed
         if session == 0 { return openSession(&random) }
+        // The engine that writes old data would take anything, so it gets only what every format has.
+        guard format >= .oldestServed else {
+            let chosen = (boardCommand() ?? bulk.command()).map(Goal.board) ?? owning?.choose() ?? jobGoal(&random, known: known)
+            return begin(chosen, at: time)
+        }
         let who = name
         var chosen =
             sideGoal() ?? (boardCommand() ?? bulk.command() ?? choices.flow?.command(as: who)).map(Goal.board)

@@ -5,20 +5,17 @@ import WireFormat
 /// Chooses when a simulated client sends exchanges, abandons jobs as unstarted, and takes a caller's session.
 struct SimulatedExchanges {
     private var random: SplitMix64
-    private var isSupported = false
+    var isSupported = false
     var hasCallerSession = false
 
     init(random: SplitMix64) { self.random = random }
-
-    mutating func learn(_ format: DataFormat) { isSupported = format >= .four }
 
     /// The most operations of the next request; nil for a single command.
     mutating func operationCount() -> Int? { tries(oneIn: 2) ? 1 + Int(random.below(6)) : nil }
     mutating func isUnstarted() -> Bool { tries(oneIn: 2) }
     mutating func chooseSession() { hasCallerSession = tries(oneIn: 2) }
 
-    /// Older formats get only a few of the requests that they must refuse.
-    private mutating func tries(oneIn count: UInt64) -> Bool { random.below(isSupported ? count : 20 * count) == 0 }
+    private mutating func tries(oneIn count: UInt64) -> Bool { isSupported && random.below(count) == 0 }
 }
 
 extension SimulatedClient {

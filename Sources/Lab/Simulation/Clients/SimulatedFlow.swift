@@ -10,11 +10,8 @@ struct SimulatedFlow {
     private var random: SplitMix64
     private var known: [JobID] = []
     private var held: [ClaimCredential] = []
-    private var knowsFormatFive = false
 
     init(seed: UInt64) { random = SplitMix64(seed: seed) }
-
-    mutating func learn(_ format: DataFormat) { knowsFormatFive = format >= .five }
 
     /// Nil if the client is to work on the usual board.
     mutating func command(as who: String) -> Command? {
@@ -30,7 +27,7 @@ struct SimulatedFlow {
         case ..<40:
             let name = random.below(3) == 0 ? pick(SimulatedClient.names) : nil
             var want = ClaimNext(board: Self.board, who: who, count: pick([1, 1, 3]), leaseMilliseconds: 800, name: name)
-            if let name, knowsFormatFive, random.below(2) == 0 {
+            if let name, random.below(2) == 0 {
                 (want.name, want.names) = (nil, SimulatedClient.names.filter { $0 != name } + ["unused"])
             }
             return .claimNext(want)
@@ -38,7 +35,7 @@ struct SimulatedFlow {
         case ..<62: return .flow(board: Self.board, .setGroup(pattern: pick(Self.groups + ["*"]), policy(), resets: true))
         case ..<64: return .flow(board: Self.board, scheduleCommand())
         case ..<70: return care(as: who)
-        case ..<72 where knowsFormatFive: return limitBytes()
+        case ..<72: return limitBytes()
         default: return nil
         }
     }

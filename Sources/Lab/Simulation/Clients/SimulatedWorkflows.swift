@@ -20,19 +20,12 @@ struct SimulatedWorkflows {
     /// A claim that the client has made its job's last.
     private var last: ClaimCredential?
     private var hasConfigured = false
-    private var isSupported = false
-    private var knowsAttempts = false
 
     init(seed: UInt64, isOld: Bool) { (random, self.isOld) = (SplitMix64(seed: seed), isOld) }
 
-    mutating func learn(_ format: DataFormat) {
-        isSupported = format >= .four
-        knowsAttempts = format >= .six
-    }
-
-    /// Nil if the client is to work on another board. Older formats get only a few of the requests that they must refuse.
+    /// Nil if the client is to work on another board.
     mutating func command(as who: String) -> Command? {
-        guard random.below(isSupported ? 2 : 40) == 0 else { return nil }
+        guard random.below(2) == 0 else { return nil }
         guard hasConfigured else { return configure() }
         if let claim = cancelled.take() { return windUp(claim) }
         // Otherwise its lease expires.
@@ -113,7 +106,7 @@ struct SimulatedWorkflows {
     private mutating func giveUp() -> Command? {
         guard random.below(8) < (isOld ? 7 : 1), let run = runs.popLast() else { return nil }
         let claim = run.claim
-        if knowsAttempts, !isOld, random.below(4) == 0 {
+        if !isOld, random.below(4) == 0 {
             last = claim
             return .workflow(.atMostOnce(claim, leaseMilliseconds: 500))
         }
@@ -130,7 +123,7 @@ struct SimulatedWorkflows {
         let hasEnded = random.below(3) > 0
         if !hasEnded, random.below(2) == 0 { cancelled = claim }
         let steps = hasEnded && random.below(3) == 0 ? [] : [NewStep("late \(random.below(3))", .value([]))]
-        let result: [UInt8]? = hasEnded && knowsAttempts && random.below(2) == 0 ? Array("1".utf8) : nil
+        let result: [UInt8]? = hasEnded && random.below(2) == 0 ? Array("1".utf8) : nil
         return .workflow(.windUp(claim, steps: steps, hasEnded: hasEnded, result: result))
     }
 

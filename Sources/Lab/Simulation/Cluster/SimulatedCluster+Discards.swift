@@ -13,9 +13,6 @@ extension SimulatedCluster {
         plan.memberChangeEvery > 0 ? 1 : setup.voters.count / 2 + 1
     }
 
-    /// Nodes of 0.4.0 don't say what they have synced, so their peers rely on what they hold.
-    private var hasOldReports: Bool { plan.firstFormat == .four }
-
     mutating func noteDurable(at node: Int) throws {
         let durable = try nodes[node].journal.durable()
         for part in ArchivePart.allCases {
@@ -36,7 +33,6 @@ extension SimulatedCluster {
         trace.note(time, what)
         let (machine, end) = (checker.reference.state.machine, positions.ranges.last?.upperBound ?? 0)
         switch reason {
-        case .replicated where hasOldReports, .shortage where hasOldReports: checker.discards.excuse(positions, of: part)
         case .retention:
             guard nodes[node].journal.options.maxBytes < SimulatedJournal.ampleBytes else {
                 throw Violation("\(what) within its limits")
@@ -106,7 +102,6 @@ extension SimulatedCluster {
         let open = [own.everDurable, own.discarded, checker.discards.taken, checker.discards.excused].reduce(made) {
             $0.subtracting($1.finished)
         }
-        if hasOldReports { return checker.discards.excuse(open, of: .finished) }
         let rest = checker.discards.lacking(open, of: .finished, onAtLeast: minMajority, besides: node)
         guard rest.isEmpty else {
             throw Violation(

@@ -30,7 +30,7 @@ extension SimulatedCluster {
             dropLateFrames(to: node)
             nodes[node].endFaults()
             endArchiveFaults(at: node)
-            if plan.upgradeEvery > 0 { try install(.newest, at: node) }
+            if plan.upgradeEvery > 0 { try install(.oldestServed ... .newest, upgrades: true, at: node) }
             if plan.memberChangeEvery > 0 { try returnToService(node) }
             hurrySync(node)
             if !nodes[node].isUp { try start(node) }

@@ -31,7 +31,7 @@ extension SimulatedCluster {
     }
 
     mutating func changeMembers(_ node: Int) throws {
-        if nodes.allSatisfy({ $0.isRunning && $0.format >= .two }) { faults.mayChangeMembers = true }
+        if nodes.allSatisfy({ $0.isRunning && $0.format >= .oldestServed }) { faults.mayChangeMembers = true }
         guard faults.mayChangeMembers else { return }
         for other in inService where random.below(3) > 0 { try updateFile(of: other) }
         let leaders = nodes.indices.filter { nodes[$0].engine?.replica.isLeader == true }

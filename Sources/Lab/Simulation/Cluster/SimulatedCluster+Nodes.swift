@@ -136,6 +136,7 @@ extension SimulatedCluster {
             try checker.ordered(write, by: nodes[node].id, &report.coverage)
             try checkFormat(of: write, by: engine.replica, at: node)
         }
+        try checkServing(effects, of: engine, at: node)
         if engine.replica.term > before.term || engine.replica.isLeader != before.leads {
             trace.note(time, "node \(nodes[node].id) \(engine.replica.isLeader ? "leads" : "is in") term \(engine.replica.term)")
         }
@@ -251,6 +252,7 @@ extension SimulatedCluster {
             checker.discards.excuse(RangeSet(0..<engine.state.history.nextPosition), of: .events)
         case .notice(.health(_, .some)): report.coverage.add(.sickNodesFound)
         case .notice(.details(.missing(1...))): report.coverage.add(.detailsFetched)
+        case .notice(.tooOldToLead): try refusedOldFormat(at: node)
         case .notice(.snapshotRepaired): report.coverage.add(.snapshotsRepaired)
         case .notice:
             break

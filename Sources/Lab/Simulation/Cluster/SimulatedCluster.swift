@@ -69,7 +69,9 @@ package struct SimulatedCluster {
         let last = setup.voters[Int(random.below(UInt64(count)))]
         for voter in setup.voters {
             var node = Self.node(voter, file: setup.voters, seed: seed, plan, workload, &random)
-            if plan.upgradeEvery == 0 || voter == last || random.below(3) == 0 { node.installed.newestFormat = plan.firstFormat }
+            if plan.upgradeEvery == 0 || plan.hasOldData || voter == last || random.below(3) == 0 {
+                node.installed.formats = plan.firstProgram
+            }
             nodes.append(node)
         }
         clients = (0..<4).map { SimulatedClient(number: $0, target: $0 % count) }

@@ -11,8 +11,10 @@ struct SimulatedNode {
     struct Installation {
         /// The memory limit that the node reports, in bytes; 0 for none.
         var memoryBytes: UInt64 = 0
-        /// The newest format of the program's version.
-        var newestFormat = DataFormat.newest
+        /// The formats that the program's version serves.
+        var formats = DataFormat.oldestServed...DataFormat.newest
+        /// It is started with `--upgrade`.
+        var upgrades = false
         /// The nodes in its cluster file.
         var file: [NodeID] = []
         /// False while the machine is dead, and once the node has learned that it was removed.
@@ -83,8 +85,9 @@ struct SimulatedNode {
         settings.replica.memoryBytes = installed.memoryBytes
         // The old version refuses a raised folder, so the operator installs the new one again.
         let format = EventLog.format(on: disk.copy())
-        installed.newestFormat = max(installed.newestFormat, format ?? .one)
-        settings.newestFormat = installed.newestFormat
+        if format ?? .one > installed.formats.upperBound { installed.formats = .oldestServed ... .newest }
+        (settings.oldestFormat, settings.newestFormat) = (installed.formats.lowerBound, installed.formats.upperBound)
+        settings.upgrades = installed.upgrades
         incarnation += 1
         defer { (folder.isBeginning, folder.lacking) = (false, nil) }
         var random = SplitMix64(seed: seed, for: "operator")

@@ -76,7 +76,7 @@ package struct FaultPlan: Sendable, Equatable {
     package var firstFormat = DataFormat.newest
     /// An operator upgrades a node, downgrades one, or finalizes the upgrade.
     package var upgradeEvery: UInt64 = 0
-    /// An operator takes a step towards other members, once the cluster has format 2.
+    /// An operator takes a step towards other members, once the cluster has a format that is served.
     package var memberChangeEvery: UInt64 = 0
 
     /// The time between actions of hostile clients, which ask for much and read nothing, in milliseconds.
@@ -104,7 +104,7 @@ package struct FaultPlan: Sendable, Equatable {
     /// Draws each kind of fault for every second to eighth run.
     package init(seed: UInt64) {
         if var random = SplitMix64(seed: seed, for: "sickness", percent: 4) {
-            (sicknessTrial, upgradeEvery) = (random.next() | 1, 200)
+            sicknessTrial = random.next() | 1
             return
         }
         var random = SplitMix64(seed: seed, for: "faults")
@@ -159,24 +159,29 @@ package struct FaultPlan: Sendable, Equatable {
 
     private mutating func drawFormats(_ seed: UInt64) {
         if var random = SplitMix64(seed: seed, for: "older version", percent: 30) {
-            firstFormat = DataFormat(rawValue: 1 + UInt16(random.below(UInt64(DataFormat.newest.rawValue) - 1)))!
+            let oldest = DataFormat.oldestServed
+            firstFormat = random.below(2) == 0 ? oldest : DataFormat(rawValue: oldest.rawValue - 1 - UInt16(random.below(5)))!
         }
-        if var random = SplitMix64(seed: seed, for: "upgrades", percent: 60) {
+        // Old data is of no use until it is upgraded.
+        if var random = SplitMix64(seed: seed, for: "upgrades", percent: hasOldData ? 100 : 60) {
             upgradeEvery = 10 + random.below(90)
-        } else if firstFormat == .newest {
-            // A new cluster has format 1 if it gets commands before all nodes have met. The operator then finalizes.
-            upgradeEvery = 200
         }
     }
 
     private mutating func drawMemberChanges(_ seed: UInt64) {
-        guard lastFormat >= .two, var random = SplitMix64(seed: seed, for: "members", percent: 20) else { return }
+        guard var random = SplitMix64(seed: seed, for: "members", percent: 20) else { return }
         memberChangeEvery = 30 + random.below(120)
         // These need all nodes to exist from the start, and to stay.
         (sharedCorruptionEvery, clocksAhead) = (0, 0)
         // A learner whose clock is far off never becomes a voter.
         if random.below(4) > 0 { clockSkew = min(clockSkew, 400) }
     }
+
+    /// The cluster begins with a version whose format the newest doesn't serve.
+    var hasOldData: Bool { firstFormat < .oldestServed }
+
+    /// The formats that the version of the founders serves.
+    var firstProgram: ClosedRange<DataFormat> { min(firstFormat, .oldestServed)...firstFormat }
 
     /// The newest format that the cluster can reach.
     var lastFormat: DataFormat { upgradeEvery > 0 ? .newest : firstFormat }

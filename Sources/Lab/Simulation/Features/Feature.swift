@@ -68,20 +68,8 @@ package enum Feature: String, Sendable, CaseIterable {
         }
     }
 
-    /// The format that introduced it.
-    private var format: DataFormat {
-        switch self {
-        case .upgrade, .newestFormat: .newest
-        case .members, .groups, .schedules, .dependencies: .two
-        case .results: .three
-        case .detailsFiles: .six
-        case .exchanges, .workflows: .four
-        default: .one
-        }
-    }
-
     private func excludes(_ other: Feature) -> Bool {
-        self == .olderFormat && other.format == .newest || self == .upgrade && other == .newestFormat
+        self == .olderFormat && [.upgrade, .newestFormat].contains(other) || self == .upgrade && other == .newestFormat
     }
 
     /// Whether one run can reach both.

@@ -38,20 +38,21 @@ struct Workload {
 extension Workload {
     init(seed: UInt64, plan: FaultPlan) {
         func has(_ feature: String, percent: UInt64) -> Bool { SplitMix64(seed: seed, for: feature, percent: percent) != nil }
-        hasFlow = has("flow", percent: 30) && plan.lastFormat >= .two
+        hasFlow = has("flow", percent: 30)
         hasNames = has("names", percent: 33)
         hasSettings = has("settings", percent: 33)
         hasBulk = has("bulk", percent: 33)
         hasIdempotencyKeys = has("idempotency keys", percent: 50)
         hasSessions = has("sessions", percent: 33)
         var memory = SplitMix64(seed: seed, for: "memory limits", percent: 33)
-        memoryScale = (memory?.below(4)).map { [1, 1, 2, 4][Int($0)] } ?? 0
+        // An engine that is short of memory logs what old formats lack.
+        memoryScale = plan.hasOldData ? 0 : (memory?.below(4)).map { [1, 1, 2, 4][Int($0)] } ?? 0
         hasJournals = has("journals", percent: 50)
         hasUnequalRetention = has("retention", percent: 30) && hasJournals && plan.firstFormat >= .four
         hasShortArchives = has("short archives", percent: 40) && hasJournals && plan.firstFormat >= .four
-        hasResults = has("results", percent: hasUnequalRetention || hasShortArchives ? 60 : 25) && plan.lastFormat >= .three
-        hasExchanges = has("exchanges", percent: 60) && plan.lastFormat >= .four
-        hasWorkflows = has("workflows", percent: 30) && plan.lastFormat >= .four
-        hasSmallDetailsFiles = has("details files", percent: 65) && plan.lastFormat >= .six
+        hasResults = has("results", percent: hasUnequalRetention || hasShortArchives ? 60 : 25)
+        hasExchanges = has("exchanges", percent: 60)
+        hasWorkflows = has("workflows", percent: 30)
+        hasSmallDetailsFiles = has("details files", percent: 65)
     }
 }

@@ -53,21 +53,7 @@ struct ReferenceBoard {
         if configuration?.format == .newest { coverage.add(.configurationsInNewestFormat) }
         for call in calls {
             let before = state.machine.lastPosition
-            if state.machine.format < .five,
-                call.key?.isAutomatic == true || call.command.hasHints
-                    || call.command.operations.contains(where: { $0.refusalBeforeFormatFive != nil })
-            {
-                throw Violation("entry \(entry.index) has a command that nodes before format 5 can't decode")
-            }
-            if state.machine.format < .six,
-                call.command.operations.contains(where: { $0.recordsErrors || $0.stepSupport == .attempts })
-            {
-                throw Violation("entry \(entry.index) has a command that nodes before format 6 can't decode")
-            }
-            if case .moveResults = call.command {
-                guard state.machine.format >= .six else { throw Violation("entry \(entry.index) moves results before format 6") }
-                coverage.add(.resultsMoved)
-            }
+            if case .moveResults = call.command { coverage.add(.resultsMoved) }
             let outcome = state.carryOut(call)
             guard state.machine.lastPosition > before else { continue }
             count(call, &coverage)

@@ -32,7 +32,7 @@ struct ClaimEnding: Sendable {
         return Outcome(id: id, state: job.state, followUps: job.followUps)
     }
 
-    /// As a call of its own, which every format has.
+    /// As a call of its own.
     func runAlone(_ client: JobboardClient) async -> BoardRules.Outcome {
         do throws(JobboardError) {
             return .changed(try await job(after: client))

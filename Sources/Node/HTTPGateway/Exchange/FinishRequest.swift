@@ -69,8 +69,8 @@ struct FinishRequest: Sendable {
         return (zip(endings, outcomes.dropFirst(claims.count).compactMap(\.self)).map { $0.outcome($1) }, claimed.0, claimed.1)
     }
 
-    /// Sends the commands in as few exchanges as possible. The outcome is nil for those that had no effect and must go alone:
-    /// all before format 4, and those that the cluster is not ready for.
+    /// Sends the commands in as few exchanges as possible. The outcome is nil for those that had no effect and must go alone,
+    /// since the cluster was not ready for them.
     /// - Parameter together: this many at the start are only sent in one exchange.
     private static func exchange(_ commands: [Command], together: Int, _ client: JobboardClient) async -> [Outcome?] {
         var outcomes = [Outcome?](repeating: nil, count: commands.count)
@@ -85,7 +85,6 @@ struct FinishRequest: Sendable {
                 (next, size) = (max(next + max(1, done.count), together), max(16, 2 * done.count))
             } catch {
                 switch (error.code, error.outcome) {
-                case (.unsupported, .notApplied): return outcomes
                 case (.tooLarge, .notApplied), (.invalidArgument, .notApplied):
                     if part.count > max(1, together - next) { size = part.count / 2 } else { next = part.upperBound }
                 default:

@@ -47,7 +47,7 @@ enum BoardMetrics {
             let age = board.readySince.map { Double(max(0, now.milliseconds - $0.milliseconds)) / 1000 } ?? 0
             text.line("board_oldest_ready_seconds", labels + [("board", board.name)], age)
         }
-        text.head("board_longest_running_seconds", "gauge", "How long a board's oldest claim has lasted. Needs format 6.")
+        text.head("board_longest_running_seconds", "gauge", "How long a board's oldest claim has lasted.")
         for board in rows {
             let age = board.claimedSince.map { Double(max(0, now.milliseconds - $0.milliseconds)) / 1000 } ?? 0
             text.line("board_longest_running_seconds", labels + [("board", board.name)], age)

@@ -41,6 +41,13 @@ struct HealthCheck: Sendable, Equatable {
             HealthCheck("log applied", status.map { $0.commit <= $0.applied + maxBehind } ?? false),
             HealthCheck("leader heard", leader != nil && hearsLeader, isLocal: false),
         ] + (status?.isVoter == false ? [HealthCheck("voter", false)] : [])
+            + (status.map(hasOldFormat) == true ? [HealthCheck("format served", false)] : [])
+    }
+
+    /// A node of the last release, which a separate gateway may ask, serves every format.
+    private static func hasOldFormat(_ status: NodeStatus) -> Bool {
+        let oldest = DataFormat.oldestServed.rawValue
+        return status.role != .repairing && status.formats.cluster < oldest && status.formats.newest > oldest
     }
 
     private static func name(for sickness: Sickness) -> String { "sickness (\(sickness.name))" }
@@ -50,6 +57,7 @@ struct HealthCheck: Sendable, Equatable {
         "not shutting down": "shutting down", "node answers": "the node does not answer",
         "not repairing": "waiting for the other nodes, or for data from them", "log applied": "applying the log",
         "leader heard": "no leader", "voter": "not a voter: it is being added or removed",
+        "format served": "catching up, or waiting for the other nodes to upgrade; see its log",
         "certificate valid": "its certificate, or an authority that signed it, has expired or is not valid yet",
     ].merging(Sickness.allCases.map { (name(for: $0), "sick: \($0.text)") }) { first, _ in first }
 

@@ -99,8 +99,9 @@ enum Answers {
         .session { $0.session },
         .expiry { $0.rest },
         .key("fences", "The fences of its claims. A claim that is not listed was lost.") { $0.fences },
-        .key("claims", "The same claims with their jobs. Abandon any that you never received. Empty while a node of 0.1.0 leads.")
-        { zip($0.jobs, $0.fences).map(Claim.init) },
+        .key("claims", "The same claims with their jobs. Abandon any that you never received.") {
+            zip($0.jobs, $0.fences).map(Claim.init)
+        },
     ])
     static let sessionsPage = JSONTable<SessionsPage>([.key("sessions") { $0.sessions }, .cursor { $0.next?.description }])
     static let entitiesPage = JSONTable<EntitiesPage>([.key("entities") { $0.entities }, .cursor { $0.next?.description }])

@@ -34,9 +34,6 @@ enum Descriptions {
 
         **HTTP versions.** Nodes speak HTTP/1.1 and 1.0, and close a connection that offers an upgrade. With Java's \
         `HttpClient`, set `version(HTTP_1_1)`. During a flood of connections, some may be closed without a 429.
-
-        **Older clusters.** Exchanges, steps and signals need format 4. Before that, their writes get 501, or 404 from a node of \
-        0.3.0. Such a node also refuses the key `unstarted`.
         """
 
     /// The rules that neither a summary nor a schema can express, by the name of the operation.
@@ -59,7 +56,7 @@ enum Descriptions {
         "restoreSteps": "Give exactly one of `keep_steps`, `from_step` and `afresh`.",
         "finishJobs": """
         It is not atomic, so check each of the `outcomes`. It is safe to repeat: a consume gets the same outcome, and a second \
-        abandon or trash is refused. Unlike an exchange, it works in every format.
+        abandon or trash is refused.
         """,
         "exchange": """
         An operation has the keys of its single route, and these:

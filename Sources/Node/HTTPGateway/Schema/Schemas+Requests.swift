@@ -58,7 +58,7 @@ extension Schemas {
         [
             .optional("count", claimCount),
             .optional("name", name, "Only jobs with this name."),
-            .optional("names", .array(name, count: claimedNames), "Only jobs with one of these names. Needs format 5."),
+            .optional("names", .array(name, count: claimedNames), "Only jobs with one of these names."),
             .optional("priorities", .array(priority, count: 0...JobPriority.allCases.count)),
         ] + length
     private static let next: [Schema.Field] =
@@ -84,14 +84,14 @@ extension Schemas {
             "checkpoint", .json(bytes: limits.checkpointBytes),
             "State that comes with each later claim until the job is complete. Null leaves the stored one."),
         .optional(
-            "at_most_once", .bool, "Makes this claim the job's last: any end but a consume trashes it. Needs format 6."),
+            "at_most_once", .bool, "Makes this claim the job's last: any end but a consume trashes it."),
     ]
     static let extend = Schema.object(credential + extending)
     static let abandoning: [Schema.Field] = [
         .optional("delay_ms", delay), .optional("failure", reason, "Records a failure with this message."),
     ]
     static let unstarted = Schema.Field.optional(
-        "unstarted", .bool, "No work was begun, so the claim is not counted in claims. Has no effect before format 4.")
+        "unstarted", .bool, "No work was begun, so the claim is not counted in claims.")
     static let abandon = Schema.object(credential + abandoning + [unstarted])
     static let consuming: [Schema.Field] = [
         .optional("result", json),
@@ -133,7 +133,7 @@ extension Schemas {
         .optional("reset", .bool, "Resets omitted settings to the cluster's defaults."),
         .optional(
             "max_bytes", .number(0...UInt64(BoardLimits.maxBoardBytes)),
-            "Posts are refused if the unclaimed and claimed jobs would take more memory. Needs format 5."),
+            "Posts are refused if the unclaimed and claimed jobs would take more memory."),
     ])
 
     // MARK: Finishing many jobs

@@ -146,16 +146,31 @@ package struct FileCheck: Sendable {
     package func findsRunningCluster(folder path: String) async -> Bool {
         _ = folder(path)
         guard context.openings.origin.isEmpty else { return false }
-        await withDiscardingTaskGroup { group in
-            for peer in configuration.nodes where peer.id != own.id { group.addTask { _ = await ask(peer, within: .seconds(1)) } }
-        }
+        await askAllPeers(within: .seconds(1))
         return context.agreement.otherCluster != nil
     }
 
-    /// From format 2 on a peer names its cluster's founders, not the nodes in its file.
-    private static func match(_ facts: PeerFacts) -> String {
-        guard facts.knowsFounders else { return "lists the same nodes" }
-        return facts.formats.newest >= DataFormat.three.rawValue ? "lists this node" : "belongs to the same cluster"
+    /// Refuses a data folder whose format is too old to be served, unless the cluster has gone on without this node.
+    package static func refuseOldFormat(in path: String, configuration: ClusterConfiguration, node: UInt64) async throws {
+        // Opening a folder that has one of the other faults explains that fault.
+        guard let disk = try? PosixDisk(path: path, access: .reader), let old = OldFormat(on: disk),
+            old.belongs(to: LogIdentity(cluster: configuration.cluster, node: node)),
+            (try? RestoreMarker.refuse(on: disk)) != nil, (try? StopMarker.find(on: disk)) == nil
+        else { return }
+        let check = try FileCheck(configuration: configuration, node: node)
+        _ = check.folder(path)
+        await check.askAllPeers(within: .seconds(3))
+        // A node that catches up raises its folder first, and may have restarted together with its peers.
+        let presumed = old.isFolderRaised && configuration.nodes.count > 1 ? DataFormat.oldestServed : old.format
+        if check.context.openings.formats.committedByPeers ?? presumed < .oldestServed {
+            throw NodeError.tooOld("data folder \(path)", old.format)
+        }
+    }
+
+    private func askAllPeers(within time: TimeAmount) async {
+        await withDiscardingTaskGroup { group in
+            for peer in configuration.nodes where peer.id != own.id { group.addTask { _ = await ask(peer, within: time) } }
+        }
     }
 
     private func ask(_ peer: ClusterConfiguration.Node, within time: TimeAmount) async -> Finding {
@@ -172,7 +187,9 @@ package struct FileCheck: Sendable {
                     let handshake = DialingHandshake(context: context, peer: id, nonce: PeerContext.nonce(), isCheck: true)
                     try channel.pipeline.syncOperations.addHandler(
                         CheckHandler(handshake, answer) { facts in
-                            match.withLockedValue { $0 = Self.match(facts) }
+                            // A peer that knows its cluster's founders names those, not the nodes in its file.
+                            match.withLockedValue { $0 = facts.knowsFounders ? "lists this node" : "lists the same nodes" }
+                            context.openings.formats.met(id, facts)
                             if let nodeHistory = facts.nodeHistory { note(nodeHistory.voters, at: nodeHistory.latest) }
                             guard case .lacks = context.openings.meeting(id, facts) else { return nil }
                             return

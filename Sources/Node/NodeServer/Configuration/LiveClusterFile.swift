@@ -40,8 +40,7 @@ final class LiveClusterFile: Sendable {
         // The next start would refuse such a file.
         guard try EventLog.admits(Membership(voters: file.nodes.map(\.id)), on: try PosixDisk(path: folder, access: .reader))
         else {
-            throw ConfigurationError(
-                "nodes can't be added or removed until the cluster has format 2; run 'jobboard upgrade finalize' first")
+            throw ConfigurationError("nodes can't be added or removed until the cluster has begun to serve")
         }
         next.nodes = file.nodes
         let network = try NodeNetwork(next, own: own)

@@ -7,15 +7,19 @@ package enum SecretSource: Sendable, Equatable {
     /// In a file of its own.
     case file(String)
 
-    /// Reads the secret. Throws if a secret file is too short, or other users could read or replace it. For a secret in the
-    /// cluster file, see `weaknesses`.
+    /// Reads the secret. Throws if it is too short, or other users could read or replace its file.
     func read() throws(ConfigurationError) -> String {
         switch self {
-        case .text(let secret, _): return secret
+        case .text(let secret, let file):
+            if let refusal = ClusterSecret.refusal(of: secret) {
+                throw ConfigurationError("\(file.map { "\($0): " } ?? "")\"secret\" \(refusal)")
+            }
+            if let file { _ = try PrivateFile.read(file, as: "the file with the \"secret\"") }
+            return secret
         case .file(let path):
             let bytes = try PrivateFile.read(
                 path, as: "the \"secret_file\"", ifMissing: "copy the other nodes' secret, or see 'jobboard secret new'")
-            // A UTF-8 byte order mark stays part of the secret, as in 0.1.0: an upgrade must not split the cluster.
+            // A UTF-8 byte order mark stays part of the secret, or an upgrade could split a cluster.
             let decoded = (try? TextDecoder.utf8(bytes)).flatMap { String(validating: $0, as: UTF8.self) }
             guard var secret = String(validating: bytes, as: UTF8.self) ?? decoded else {
                 throw ConfigurationError("\(path): the secret is not UTF-8 text")
@@ -27,22 +31,6 @@ package enum SecretSource: Sendable, Equatable {
             if let refusal = ClusterSecret.refusal(of: secret) { throw ConfigurationError("\(path): the secret \(refusal)") }
             return secret
         }
-    }
-
-    /// A short `secret`, or one in a cluster file that is not private. A node reports these, and starts all the same: changing
-    /// the secret of one node would split its cluster. A `secret_file` has none, since `read` refuses them.
-    package var weaknesses: [String] {
-        guard case .text(let secret, let file) = self else { return [] }
-        var found: [String] = []
-        if let refusal = ClusterSecret.refusal(of: secret) {
-            found.append("\(file.map { "\($0): " } ?? "")\"secret\" \(refusal)")
-        }
-        do throws(ConfigurationError) {
-            if let file { _ = try PrivateFile.read(file, as: "the file with the \"secret\"") }
-        } catch {
-            found.append(error.description)
-        }
-        return found
     }
 
     /// Names the characters of the secret that people can't see, and that may make it differ from the other nodes'.

@@ -16,6 +16,11 @@ struct NoticeLog {
         case .leader(nil, let term, let reason):
             logger.info("no leader known", metadata: [LogKey.term: "\(term)", LogKey.change: "\(reason.name)"])
         case .format(let format): logger.info("the cluster has a new format", metadata: [LogKey.format: "\(format)"])
+        case .notServing(let format, let reason):
+            logger.warning(
+                "not serving clients: the format is too old", metadata: [LogKey.format: "\(format)", LogKey.reason: "\(reason)"])
+        // The node exits with a line of its own.
+        case .tooOldToLead: break
         case .members(let new):
             let lists = [
                 LogKey.voters: new.voters, LogKey.learners: new.learners.map(\.id),

@@ -169,7 +169,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
 
     func meet(_ peer: NodeID, _ facts: PeerFacts, then go: @escaping () -> Void) {
         loop.preconditionInEventLoop()
-        receive(peers.formats.offered(facts.formats, by: peer))
+        receive(peers.formats.met(peer, facts))
         guard let opening = peers.meetings.meet(peer, facts, then: go) else { return go() }
         storage.disk.add([.meet(peer, opening)])
     }
@@ -320,6 +320,9 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
             case .reply(let client, let response): clients.reply(client, response)
             case .notice(let notice):
                 if case .members = notice { peers.follow(turns.engine.state) }
+                if case .tooOldToLead(let format) = notice, phase.insert(.isStopped).inserted {
+                    ended(.broken(.tooOld("the cluster", format)))
+                }
                 NoticeLog(logger: logger).write(notice)
             case .persist, .load, .answer, .takeSnapshot, .computeDigest, .journal, .openSnapshot, .storeChunk, .finishSnapshot,
                 .repair, .combine, .release, .eraseLog, .meet, .backup, .raiseFolder, .details:

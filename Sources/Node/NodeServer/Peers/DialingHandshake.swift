@@ -47,7 +47,7 @@ struct DialingHandshake {
             guard hello.cluster == context.cluster, hello.from == peer, hello.to == context.own else {
                 throw WireError("node \(hello.from) of cluster \"\(hello.cluster)\" is listening at this address")
             }
-            _ = try context.openings.formats.own.newestInCommon(with: hello.formats)
+            try context.openings.formats.check(hello.formats)
             let greetings = greeting.withUnsafeBytes { PeerTranscript(dialer: bodyOf(frame: $0), acceptor: body) }
             state = .proving(greetings, try PeerFacts(hello))
             return .send(PeerCodec.encode(PeerProof(code: context.secret.proof(by: .dialer, of: greetings))))
@@ -58,7 +58,7 @@ struct DialingHandshake {
             }
             state = .done
             if let refusal = context.refusal(of: peer, facts, isDialled: true, isCheck: isCheck) { throw WireError(refusal) }
-            return .proved(StreamKeys(context.secret, own: .dialer, greetings, formats: facts.formats), facts)
+            return .proved(StreamKeys(context.secret, own: .dialer, greetings), facts)
         case .done:
             throw WireError("it sent a handshake message after the handshake")
         }
@@ -107,7 +107,7 @@ struct AcceptingHandshake {
                     nonce: nonce,
                     extensions: context.facts(for: hello.from).extensions))
             do {
-                _ = try context.openings.formats.own.newestInCommon(with: hello.formats)
+                try context.openings.formats.check(hello.formats)
             } catch {
                 state = .done
                 return .refuse(sending: greeting, reason: error.message)
@@ -126,8 +126,7 @@ struct AcceptingHandshake {
             let own = PeerCodec.encode(PeerProof(code: context.secret.proof(by: .acceptor, of: greetings)))
             if let refusal = context.refusal(of: peer, facts, isDialled: false) { return .refuse(sending: own, reason: refusal) }
             if facts.isCheck { return .checked(peer, sending: own) }
-            return .proved(
-                peer, sending: own, StreamKeys(context.secret, own: .acceptor, greetings, formats: facts.formats), facts)
+            return .proved(peer, sending: own, StreamKeys(context.secret, own: .acceptor, greetings), facts)
         case .done:
             throw WireError("it sent a handshake message after the handshake")
         }

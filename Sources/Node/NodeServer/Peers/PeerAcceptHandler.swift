@@ -127,8 +127,8 @@ final class PeerAcceptHandler: ChannelInboundHandler {
             case .proved(let peer, let proof, let keys, let facts):
                 _ = accepted.greeted()
                 guard node.links[peer] != nil else {
-                    // With our proof the peer can trust our hello, which tells it so. Earlier versions would open the stream.
-                    if facts.formats.newest >= DataFormat.three.rawValue { write(proof) }
+                    // With our proof the peer can trust our hello, which tells it so.
+                    write(proof)
                     throw WireError("node \(peer) is not in this node's cluster file")
                 }
                 switch context.openings.meeting(peer, facts) {

@@ -22,6 +22,8 @@ struct PeerContext: Sendable {
     var budgets = Budgets()
     /// The program's, for the status and for backups.
     var version = ""
+    /// The operator has passed `--upgrade`.
+    var upgrades = false
     /// Nil without TLS.
     var security: NodeSecurity?
     private let datagramSeed = SymmetricKey(size: .bits256)

@@ -90,7 +90,7 @@ final class PeerPorts {
         }
     }
 
-    /// A missing stream shows sooner than missing health reports, and also with a peer whose version sends none.
+    /// A missing stream shows sooner than missing health reports.
     func addMissingStreams(to status: inout NodeStatus) {
         let peers = Set(status.memberAddresses.map(\.node) + links.keys.map(\.rawValue)).subtracting([status.node])
         for peer in peers.sorted() {

@@ -14,18 +14,18 @@ struct RecordCode {
     static let largestShort = 1024
 
     private let key: SymmetricKey
-    private let short: ShortRecordCode?
+    private let short: ShortRecordCode
     private var offset: UInt64 = 0
 
     init(_ keys: RecordKeys) {
         key = keys.long
-        short = keys.short.map(ShortRecordCode.init)
+        short = ShortRecordCode(keys.short)
     }
 
     /// The code of the next record.
     mutating func next(over bytes: UnsafeRawBufferPointer) -> SIMD2<UInt64> {
         defer { offset += 1 }
-        if let short, bytes.count <= Self.largestShort { return short.code(number: offset, over: bytes) }
+        if bytes.count <= Self.largestShort { return short.code(number: offset, over: bytes) }
         do {
             let nonce = try withUnsafeBytes(of: SIMD2(offset.littleEndian, 0)) {
                 try AES.GCM.Nonce(data: UnsafeRawBufferPointer(rebasing: $0.prefix(12)))
@@ -49,6 +49,5 @@ struct RecordCode {
 /// The keys of one direction of a stream.
 struct RecordKeys: Sendable, Equatable {
     let long: SymmetricKey
-    /// Nil if the other node is older than format 5.
-    var short: SymmetricKey?
+    let short: SymmetricKey
 }

@@ -1,4 +1,3 @@
-import Consensus
 import Crypto
 import NIOCore
 import NodeEngine
@@ -10,12 +9,10 @@ struct StreamKeys: Sendable, Equatable {
     let sending: RecordKeys
     let receiving: RecordKeys
 
-    /// `formats`: those in the other node's hello.
-    init(_ secret: ClusterSecret, own: PeerRole, _ greetings: PeerTranscript, formats: FormatRange) {
+    init(_ secret: ClusterSecret, own: PeerRole, _ greetings: PeerTranscript) {
         func keys(of sender: PeerRole) -> RecordKeys {
             RecordKeys(
-                long: secret.streamKey(of: sender, greetings),
-                short: formats.newest >= DataFormat.five.rawValue ? secret.streamKey(of: sender, greetings, use: " short") : nil)
+                long: secret.streamKey(of: sender, greetings), short: secret.streamKey(of: sender, greetings, use: " short"))
         }
         (sending, receiving) = (keys(of: own), keys(of: own.other))
     }

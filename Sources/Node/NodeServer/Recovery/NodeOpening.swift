@@ -26,7 +26,7 @@ enum NodeOpening {
     /// Recovers the node from its folder. Returns nil if descriptors or memory are short: the caller may try again.
     static func open(
         _ configuration: ClusterConfiguration, node: NodeID, on disk: PosixDisk, folder: String, emptyLog: EmptyLog,
-        lacking: OpeningMark?, logger: Logger
+        lacking: OpeningMark?, upgrades: Bool, logger: Logger
     ) throws(NodeError) -> NodeRecovery.Found? {
         do {
             try RestoreMarker.refuse(on: disk)
@@ -40,6 +40,8 @@ enum NodeOpening {
             report(badFiles: journal?.notes ?? [], logger)
             var settings = configuration.engineSettings()
             settings.hasUnusedFinishedFiles = try journal?.finished == nil && disk.hasJournalFiles(of: .finished)
+            // No older version opens such a folder, so an interrupted upgrade can only go on.
+            settings.upgrades = upgrades || EventLog.origin(on: disk).format > .oldestServed
             let memory = MemoryWarnings(limit: settings.replica.memoryBytes, system: MemoryLimit.lowest(), logger: logger)
             memory.checkLimit()
             settings.replayExceedsMemory = memory.loadsTooMuch

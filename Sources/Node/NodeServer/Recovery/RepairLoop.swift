@@ -112,7 +112,12 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
 
     func meet(_ peer: NodeID, _ facts: PeerFacts, then go: @escaping () -> Void) {
         loop.preconditionInEventLoop()
-        context.openings.formats.offered(facts.formats, by: peer)
+        context.openings.formats.met(peer, facts)
+        if context.openings.origin.isEmpty, !context.upgrades,
+            let format = context.openings.formats.tooOldFormat(peers: links.count)
+        {
+            return end(.failure(NodeError.tooOld("the cluster", format)))
+        }
         guard let opening = facts.openings?.newest, !context.openings.hasNoted(peer, opening) else { return go() }
         let go = NIOLoopBound(go, eventLoop: loop)
         advance { repair, _ in

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
+import DataUpgrade
 import Consensus
 import EventLog
 import NodeStorage

@@ -22,7 +22,7 @@ struct MemberChangeOptions: ParsableArguments {
         let reports = try await ClusterStatus.ask(cluster)
         if let failure = ClusterStatus.failure(reports) { throw failure }
         guard let members = ClusterStatus.bestInformed(ClusterStatus.serving(reports))?.membership else {
-            throw CommandFailure(MemberChange.needsFormatTwo)
+            throw CommandFailure(.unavailable, code: "unavailable", "no node knows the members yet; see 'jobboard status'")
         }
         let wanted = Set(try voters(members)).sorted()
         guard !wanted.contains(0) else { throw CommandFailure.usage("node ids must be at least 1") }

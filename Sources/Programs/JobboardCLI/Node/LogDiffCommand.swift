@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandSupport
+import DataUpgrade
 import Consensus
 import EventLog
 import WireFormat

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
+import DataUpgrade
 
 /// `jobboard log dump`.
 struct LogDumpCommand: AsyncParsableCommand {

@@ -13,7 +13,7 @@ struct RetireGenerationCommand: ParsableCommand {
             and stop themselves when they meet it. Nodes that join later learn this from their peers.
 
             'restore-backup' and 'resume-node' print the generation. Retiring it also resumes a node that the restore has \
-            stopped. Restored nodes of versions before 0.4.0 don't stop themselves.
+            stopped.
 
             Example:
               jobboard retire-generation 1885660012345678 /var/lib/jobboard

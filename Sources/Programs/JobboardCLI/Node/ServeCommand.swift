@@ -2,6 +2,7 @@ import WireFormat
 import ArgumentParser
 import CProcess
 import CommandSupport
+import DataUpgrade
 import Glibc
 import HTTPGateway
 import Jobboard
@@ -82,6 +83,13 @@ struct ServeCommand: AsyncParsableCommand {
             "Run a single node for tests, whose clock 'jobboard clock advance' moves ahead. It needs a data folder of its own."))
     var testClock = false
 
+    @Flag(
+        help: ArgumentHelp(
+            "Upgrade data that is older than format 6: once all nodes run with this flag, they finalize, which can't be undone, "
+                + "and only then serve clients. Ignored from format 6 on."
+        ))
+    var upgrade = false
+
     @Option(
         help: ArgumentHelp(
             "The least severe level to log. Default: the cluster file's setting, or info.",
@@ -109,11 +117,8 @@ struct ServeCommand: AsyncParsableCommand {
         var logger = Logger(label: "jobboard", factory: { _ in LineLogHandler(level: level) })
         let own = try await (node ?? .id(1)).waitForNode(in: configuration, logger: logger)
         let number = own.id
-        try LegacyDataFolder.refuse(folder(configuration, number))
+        try await refuseOldData(configuration, number)
         logger[metadataKey: "node"] = "\(number)"
-        for weakness in configuration.secret?.weaknesses ?? [] {
-            logger.warning("the cluster secret is not safe", metadata: ["error.reason": "\(weakness)"])
-        }
         for doubt in doubts(configuration) { logger.warning("check the cluster file", metadata: ["error.reason": "\(doubt)"]) }
         let connections = min(GatewayLimits().connections, Descriptors.raiseLimit() / 4)
         let phases = PhaseReporter()
@@ -131,7 +136,7 @@ struct ServeCommand: AsyncParsableCommand {
             emptyLog: rejoin ? .lost : try await mayBootstrap(configuration, number, logger) ? .beginning : .unexplained,
             logger: logger, security: security, logs: logs,
             others: gateway.map { gateway in OtherConnections(limit: connections) { gateway.connections } } ?? .absent,
-            version: RootCommand.number, observer: gateway?.observer, entered: phases.enter)
+            version: RootCommand.number, upgrades: upgrade, observer: gateway?.observer, entered: phases.enter)
         running.withLockedValue { $0 = server }
         jobboard_close_sockets_on_crash()
         let signals = await listenToSignals(logger) { [logger] in
@@ -155,6 +160,12 @@ struct ServeCommand: AsyncParsableCommand {
         }
         if testClock { configuration.nodes[0].hasTestClock = true }
         return configuration
+    }
+
+    private func refuseOldData(_ configuration: ClusterConfiguration, _ node: UInt64) async throws {
+        let path = folder(configuration, node)
+        try LegacyDataFolder.refuse(path)
+        if !upgrade { try await FileCheck.refuseOldFormat(in: path, configuration: configuration, node: node) }
     }
 
     /// Two nodes that are to be added to a single one would otherwise be a majority of their file, and found a second cluster.
@@ -240,10 +251,8 @@ struct ServeCommand: AsyncParsableCommand {
         let configuration = try ClusterConfiguration.load(file: config)
         let own = try choice.node(in: configuration)
         let node = own.id
-        try LegacyDataFolder.refuse(folder(configuration, node))
-        for weakness in (configuration.secret?.weaknesses ?? []) + doubts(configuration) {
-            Console.note("jobboard: warning: \(weakness)")
-        }
+        try await refuseOldData(configuration, node)
+        for doubt in doubts(configuration) { Console.note("jobboard: warning: \(doubt)") }
         let check = try FileCheck(configuration: configuration, node: node)
         for doubt in check.security?.files.identity.doubts ?? [] { Console.note("jobboard: warning: \(doubt)") }
         try Console.write("\(config): valid for node \(node) of cluster \"\(configuration.cluster)\"\n")

@@ -42,9 +42,6 @@ struct ArchiveCheck: Check {
             let ordered = troubles.filter { $0.state == worst } + troubles.filter { $0.state != worst }
             return CheckResult(worst, ordered.map(\.text).joined(separator: "; "), figures)
         }
-        guard isReplicated(view) else {
-            return CheckResult(.ok, "the archive is not replicated until 'jobboard upgrade finalize'", figures)
-        }
         guard nodes.contains(where: { $0.role == .leader }) else {
             return CheckResult(.unknown, "no leader answers, so the copies of the archive can't be counted", figures)
         }
@@ -52,18 +49,15 @@ struct ArchiveCheck: Check {
             return CheckResult(.ok, "the voters keep no finished jobs or events", figures)
         }
         let remark = view.archive.parts { $0.lost > 0 } == nil ? "" : ", apart from an acknowledged loss"
-        let doubt = detailed == nil ? "; nodes of 0.4.0 don't count copies" : ""
-        return CheckResult(.ok, "the archive of \(kept) is whole\(remark)\(doubt)", figures)
+        return CheckResult(.ok, "the archive of \(kept) is whole\(remark)", figures)
     }
-
-    private static func isReplicated(_ view: NodeStatus) -> Bool { view.formats.cluster >= DataFormat.four.rawValue }
 
     /// Without a plan, nothing is known about losses.
     private static func unplanned(_ view: NodeStatus, _ nodes: [NodeStatus]) -> [ArchiveTrouble] {
         let isUnplanned = ArchivePart.allCases.contains { part in
             view.archive[part].first == 0 && nodes.contains { $0.isVoter && (ArchiveLimits(of: $0, part)?.bytes ?? 0) > 0 }
         }
-        guard isReplicated(view), isUnplanned else { return [] }
+        guard isUnplanned else { return [] }
         return [ArchiveTrouble(state: .warning, text: "the members have yet to compare their archives")]
     }
 }

@@ -26,7 +26,7 @@ struct MemoryCheck: Check {
             return CheckResult(.unknown, ClusterStatus.failure(reports)?.message ?? "no leader answered")
         }
         guard let memory = leader.memory else {
-            return CheckResult(.unknown, "the leader doesn't report its memory; it is older than 0.6.0, or knows no limit")
+            return CheckResult(.unknown, "the leader knows no limit of its memory")
         }
         let state: CheckResult.State = memory.refused != .nothing ? .critical : memory.percent > warningPercent ? .warning : .ok
         return CheckResult(

@@ -3,6 +3,7 @@ import CommandSupport
 import Jobboard
 import NodeEngine
 import NodeServer
+import Primitives
 import WireFormat
 
 /// `jobboard check quorum`.
@@ -13,6 +14,8 @@ struct QuorumCheck: Check {
             It is OK if the other voters that serve, are not sick and keep up with the leader are a majority, and enough of them \
             hear each other to keep or elect a leader. It is a WARNING if keeping the node running can't help: it is the only \
             voter, or the quorum is already lost.
+
+            It is also CRITICAL if the cluster is older than format 6, since this version could not take the node's place.
 
             In a secure cluster it uses the node's own certificate, so run it on that machine as the node's user or root.
 
@@ -54,6 +57,9 @@ struct QuorumCheck: Check {
     }
 
     static func result(stopping node: UInt64, _ reports: [ClusterStatus.Report]) -> CheckResult {
+        if let format = tooOldFormat(replacing: node, ClusterStatus.serving(reports)) {
+            return CheckResult(.critical, "don't restart this node: " + NodeError.tooOld("the cluster", format).description)
+        }
         guard let verdict = verdict(stopping: node, reports) else {
             return CheckResult(.unknown, ClusterStatus.failure(reports)?.message ?? "no node serves")
         }
@@ -62,6 +68,13 @@ struct QuorumCheck: Check {
         case .indifferent: CheckResult(.warning, verdict.reason)
         case .refused: CheckResult(.critical, verdict.reason)
         }
+    }
+
+    /// Nil if the node already runs this version: it serves no clients in such a cluster, and must be free to go back.
+    private static func tooOldFormat(replacing node: UInt64, _ statuses: [NodeStatus]) -> DataFormat? {
+        let older = statuses.filter { $0.formats.newest < DataFormat.newest.rawValue }.map(\.node)
+        guard !older.isEmpty, older.contains(node) || !statuses.contains(where: { $0.node == node }) else { return nil }
+        return statuses.map(\.formats.cluster).max().flatMap(DataFormat.init).flatMap { $0 < .oldestServed ? $0 : nil }
     }
 
     private static func verdict(stopping node: UInt64, _ reports: [ClusterStatus.Report]) -> StopVerdict? {

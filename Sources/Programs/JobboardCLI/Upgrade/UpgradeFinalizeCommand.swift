@@ -1,6 +1,5 @@
 import ArgumentParser
 import CommandSupport
-import Consensus
 import Jobboard
 import WireFormat
 
@@ -12,6 +11,8 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
         discussion: """
             Run it when all nodes have the new version and you won't go back: older versions can neither open the data folders \
             nor join afterwards. All nodes must be serving. Clients are not affected.
+
+            Nodes of 0.6.0 with an older format are raised to format 6, after which they can be upgraded.
 
             Example:
               jobboard upgrade finalize --config cluster.json --yes
@@ -27,9 +28,9 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
         let reports = try await ClusterStatus.ask(cluster)
         if let failure = ClusterStatus.failure(reports) { throw failure }
         let progress = UpgradeProgress(reports: reports)
-        let (old, new) = (progress.format, max(DataFormat.newest.rawValue, progress.newest))
+        let (old, new) = (progress.format, progress.target)
         if old < new {
-            if let obstacle = progress.obstacle(to: new) { throw obstacle }
+            if let obstacle = progress.obstacle { throw obstacle }
             guard try confirmation.allows("raise the cluster from format \(old) to \(new), after which no node can be downgraded")
             else { return }
             try await cluster.withClient { try await raise(to: new, $0) }
@@ -51,7 +52,7 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
             }
             try await Task.sleep(for: .milliseconds(10))
         }
-        // A node accepts other nodes in its cluster file only once its folder has the format.
+        // Until its folder has the format, an older version could still open it.
         let addresses = try cluster.addresses().addresses
         while .now < deadline {
             let reports = ClusterStatus.ofMembers(await ClusterStatus.ask(addresses, through: client, timeout: .seconds(1)))

@@ -15,8 +15,11 @@ struct UpgradeProgress {
 
     /// The cluster's format.
     var format: UInt16 { formats.map(\.cluster).max() ?? 1 }
-    /// The newest format that any node offers.
-    var newest: UInt16 { formats.map(\.newest).max() ?? 1 }
+    /// The format that finalizing leads to. This version doesn't serve a cluster that is too old, so that takes a step between.
+    var target: UInt16 {
+        let (oldest, newest) = (DataFormat.oldestServed.rawValue, formats.map(\.newest).reduce(DataFormat.newest.rawValue, max))
+        return format < oldest && formats.contains { $0.newest < newest } ? oldest : newest
+    }
     /// The newest format that the cluster or any folder has.
     private var reached: UInt16 { max(format, formats.map(\.folder).max() ?? 1) }
     /// The oldest release that may open every folder, or else the last one that is ruled out.
@@ -29,13 +32,13 @@ struct UpgradeProgress {
         return formats.count == reports.count ? true : nil
     }
 
-    /// Why the format can't be raised to `wanted` now; nil if it can. The leader checks the nodes that only it reaches.
-    func obstacle(to wanted: UInt16) -> CommandFailure? {
+    /// Why the cluster can't be finalized now; nil if it can. The leader checks the nodes that only it reaches.
+    var obstacle: CommandFailure? {
         let absent = reports.filter { $0.status == nil && !$0.isHidden || $0.status?.role == .repairing }
-        let old = reports.filter { $0.status.map { $0.formats.newest < wanted } ?? false }
+        let old = reports.filter { $0.status.map { $0.formats.newest < target } ?? false }
         if !old.isEmpty {
             return CommandFailure(
-                .failed, code: "unsupported", "upgrade \(Self.names(old)) first: format \(wanted) needs a newer version")
+                .failed, code: "unsupported", "upgrade \(Self.names(old)) first: format \(target) needs a newer version")
         }
         guard absent.isEmpty else {
             return CommandFailure(
@@ -53,32 +56,26 @@ struct UpgradeProgress {
         formats.cluster < formats.newest ? "formats \(formats.cluster) to \(formats.newest)" : "format \(formats.newest)"
     }
 
-    /// `wanted`: the newest format of this program.
-    func lines(wanted: UInt16) -> [String] {
+    var lines: [String] {
         var table = TextTable([.init("NODE", .right), .init("ADDRESS"), .init("VERSION"), .init("OFFERS"), .init("FOLDER")])
         for report in reports {
             let cells = (report.status?.formats).map { [Self.version($0), Self.offers($0), "format \($0.folder)"] }
             table.add(
                 [report.node.map { "\($0)" } ?? "-", report.address] + (cells ?? [report.troubleText ?? "-", "-", "-"]))
         }
-        let target = max(wanted, newest)
-        let next =
-            format >= target ? "nothing to finalize" : obstacle(to: target)?.message ?? "ready for 'jobboard upgrade finalize'"
+        let next = format >= target ? "nothing to finalize" : obstacle?.message ?? "ready for 'jobboard upgrade finalize'"
         let wayBack = canGoBack.map { $0 ? "is possible" : "is not possible" } ?? "depends on the nodes that did not answer"
         return table.text.split(separator: "\n").map(String.init) + [
             "the cluster has format \(format); going back to \(earlierRelease) \(wayBack)", next,
         ]
     }
 
-    func write(wanted: UInt16, to json: inout JSONWriter) {
-        let target = max(wanted, newest)
+    func write(to json: inout JSONWriter) {
         json.field("format", UInt64(format))
-        // This key has always meant "to 0.1.0".
-        let toFirst: Bool? = reached == 1 ? canGoBack : false
-        if let toFirst { json.field("can_go_back", toFirst) } else { json.field("can_go_back", nil as String?) }
+        if let canGoBack { json.field("can_go_back", canGoBack) } else { json.field("can_go_back", nil as String?) }
         let release: String? = canGoBack == true ? earlierRelease : nil
         json.field("can_go_back_to", release)
-        json.field("can_finalize", format < target && obstacle(to: target) == nil)
+        json.field("can_finalize", format < target && obstacle == nil)
         json.key("nodes")
         json.beginArray()
         for report in reports {

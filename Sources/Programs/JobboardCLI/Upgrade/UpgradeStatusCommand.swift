@@ -1,6 +1,5 @@
 import ArgumentParser
 import CommandSupport
-import Consensus
 
 /// `jobboard upgrade status`.
 struct UpgradeStatusCommand: AsyncParsableCommand {
@@ -8,9 +7,8 @@ struct UpgradeStatusCommand: AsyncParsableCommand {
         commandName: "status",
         abstract: "Show each node's version and formats, and whether going back is possible.",
         discussion: """
-            A cluster keeps its format when its nodes are upgraded, until 'jobboard upgrade finalize'. With format 1 it can go \
-            back to 0.1.0, with format 2 to 0.2.0, and so on up to 0.5.0. In JSON, can_go_back_to names that release; \
-            can_go_back is true only for 0.1.0.
+            A cluster keeps its format when its nodes are upgraded, until 'jobboard upgrade finalize'. With format 6 it can go \
+            back to 0.6.0. In JSON, can_go_back says whether it can, and can_go_back_to names the release.
 
             Example:
               jobboard upgrade status --config cluster.json
@@ -24,7 +22,7 @@ struct UpgradeStatusCommand: AsyncParsableCommand {
     func run() async throws {
         let reports = try await ClusterStatus.ask(cluster)
         if reports.allSatisfy({ $0.status == nil }), let failure = ClusterStatus.failure(reports) { throw failure }
-        let (progress, wanted) = (UpgradeProgress(reports: reports), DataFormat.newest.rawValue)
-        try output.print(progress.lines(wanted: wanted), ids: ["\(progress.format)"]) { progress.write(wanted: wanted, to: &$0) }
+        let progress = UpgradeProgress(reports: reports)
+        try output.print(progress.lines, ids: ["\(progress.format)"]) { progress.write(to: &$0) }
     }
 }

@@ -44,11 +44,7 @@ struct CommandHandler: Sendable {
             throw JobboardWorker.CannotRun(error.description, isPassing: error.isPassing)
         }
         let hasNotes = folder.exists
-        if hasNotes {
-            // The cluster may wait for the end of a run that has steps.
-            if folder.has(.asked) { claim.noteSteps() }
-            await reportLateResult(notedIn: folder, claim)
-        }
+        if hasNotes { await reportLateResult(notedIn: folder, claim) }
         if await wasInterrupted(result, folder) {
             // Until it is shutting down, the worker would claim the job again.
             try? await gracefulShutdown()

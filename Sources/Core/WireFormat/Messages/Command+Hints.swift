@@ -1,19 +1,9 @@
-/// What format 5 adds to commands. Older nodes can't even decode it, so it must never reach their log.
-extension Command {
-    /// Why the command, which is no exchange, can't do without format 5; nil if it can.
-    package var refusalBeforeFormatFive: JobboardError? {
-        switch self {
-        case .claimNext(let want): want.names.isEmpty ? nil : .needsFormatFive("a claim with names")
-        case .workflow(.record(let want)) where want.isRace: .needsFormatFive("first")
-        case .workflow(.record(let want)): want.unhandled.isEmpty ? nil : .needsFormatFive("unhandled")
-        case .workflow(.continueWith): .needsFormatFive("continue_with")
-        case .workflow(.windUp): .needsFormatFive("winding up a cancelled run")
-        default: nil
-        }
-    }
+package import BoardRules
 
-    /// Whether it has something of format 5 that it can do without.
-    package var hasHints: Bool {
+/// Hints are what a library adds to a caller's request. The digests of idempotency keys leave them out, so that a stored key
+/// still matches when another version repeats its request.
+extension Command {
+    fileprivate var hasHints: Bool {
         switch self {
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].hasHints }
         case .claim(_, _, _, _, _, let stepSupport): stepSupport >= .races
@@ -58,11 +48,5 @@ extension NewJob {
         job.isMaxFailuresDefault = false
         if let hook = onTrash { job.onTrash = hook.withoutHints }
         return job
-    }
-}
-
-extension JobboardError {
-    package static func needsFormatFive(_ what: String) -> JobboardError {
-        JobboardError(.unsupported, "\(what) needs format 5; upgrade all nodes and run 'jobboard upgrade finalize'")
     }
 }

@@ -1,13 +1,12 @@
-import CommandSupport
 import Consensus
-import EventLog
+package import EventLog
 import WireFormat
 
 /// Recognises data folders of release 8e58e42, which this version must neither read nor change.
 ///
 /// Their format numbers are those of 0.1.0, and 0.1.0 rewrites their superblock when it tries to open them, so only the content
 /// tells them apart. Only content with a valid digest counts, so damage can't make another folder look old.
-enum LegacyDataFolder {
+package enum LegacyDataFolder {
     private static let framePrefixBytes = 56
     private static let frameMagic: UInt32 = 0x656d_7266
     private static let blockFrame: UInt8 = 4
@@ -16,15 +15,8 @@ enum LegacyDataFolder {
     /// A segment is taken to end after this many pages without a frame.
     private static let maxEmptyPages = 64
 
-    /// Throws if 8e58e42 wrote the folder. Only reads; a folder that can't be read is left for the caller to report.
-    static func refuse(_ path: String) throws(CommandFailure) {
-        guard let disk = try? PosixDisk(path: path, access: .reader), isLegacy(disk) else { return }
-        throw .usage(
-            "data folder \(path) was written by jobboard 8e58e42 and needs 'jobboard upgrade data'; nothing was changed")
-    }
-
     /// The newest readable snapshot decides; without one, the first commands in the log.
-    static func isLegacy(_ disk: any Disk) -> Bool {
+    package static func isLegacy(_ disk: any Disk) -> Bool {
         let segments = ((try? disk.list()) ?? []).filter { $0.hasPrefix("segment-") }.sorted()
         let clusters = clusterTags(on: disk, firstSegment: segments.first)
         for cluster in clusters {
