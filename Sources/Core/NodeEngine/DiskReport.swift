@@ -9,6 +9,8 @@ package struct DiskReport: Sendable, Equatable {
     package var diskBytes: UInt64 = 0
     /// Nil until it is known.
     package var freeBytes: UInt64?
+    /// What `removeSpare` would free.
+    package var spareBytes: UInt64 = 0
     package var syncs: UInt64 = 0
     package var syncP99Microseconds: UInt64 = 0
     package var syncTimes = TimeHistogram()

@@ -46,6 +46,14 @@ extension EventLog {
     /// As `wantsSpare` has found it last.
     package var freeBytes: UInt64? { space.freeBytes }
 
+    /// What `removeSpare` would free. The log needs two files, since it can release a segment only once it writes to another.
+    package var removableSpareBytes: UInt64 {
+        !spares.isEmpty && segments.files.count + spares.count > 2 ? options.segmentBytes : 0
+    }
+
+    /// Leaves the space of one spare to other files.
+    package func removeSpare() { if removableSpareBytes > 0 { spares.trim(to: spares.count - 1, on: disk) } }
+
     /// While this is set and the disk has plenty of space, more released segments are kept, which saves filling new ones.
     package var expectsGrowth: Bool {
         get { space.expectsGrowth }

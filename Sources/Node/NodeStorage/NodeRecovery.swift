@@ -76,6 +76,7 @@ package struct NodeRecovery {
             }
             if recovery.missing?.indexes.last == recovery.last.index { try reset(log) }
             let details = try DetailsService(on: detailsDisk ?? disk, settings: settings)
+            if voters.count > 1 { try start.goBackIfLacking(details, in: suffix, snapshotService) }
             let engine = try recover(
                 suffix, start.snapshot, log, verified, node: node, voters: founders, settings: settings, journal: journal,
                 details: details, seed: seed, now: now)
@@ -153,6 +154,17 @@ package struct NodeRecovery {
                 reason = "the log begins after entry \(recovery.base.index), and \(why)"
             }
             if isAlone { throw EventLogError(.damaged, reason) }
+        }
+
+        /// A snapshot that was fetched and never installed may name details that only the log has. A replay from an earlier
+        /// point brings them back before that log is released.
+        mutating func goBackIfLacking(
+            _ details: DetailsService, in log: RecoveredLog, _ snapshotService: SnapshotService
+        ) throws(EventLogError) {
+            guard let newest = snapshot, newest.snapshot.index > log.base.index, details.lacksAny(of: newest.state.machine) else {
+                return
+            }
+            snapshot = log.base.index == 0 ? nil : try snapshotService.oldest(fitting: log.summary(at:)).found ?? newest
         }
 
         /// The configurations of a damaged log, for peers that have lost theirs.

@@ -8,6 +8,7 @@ import Simulation
 ///     MutantHunt flow NODES SEEDS [FIRST]        the same, but only those with groups, schedules and dependencies
 ///     MutantHunt archive NODES SEEDS [FIRST]     the same, but only those with journals and finished jobs
 ///     MutantHunt workflows NODES SEEDS [FIRST]   the same, but only those with workflows
+///     MutantHunt disks NODES SEEDS [FIRST]       the same, but only those with full disks and details files
 ///     MutantHunt stops NODES SEEDS [FIRST]       the stops that `check quorum` approves under random cuts
 ///     MutantHunt room SEEDS [FIRST]              backlogs that are drained with tight memory or disks
 ///     MutantHunt log SEEDS [FIRST]               one log on one disk, with the same seeds
@@ -23,7 +24,7 @@ import Simulation
         let words = Array(CommandLine.arguments.dropFirst())
         switch (words.first, words.count) {
         case ("simulator", 3...4), ("members", 3...4), ("flow", 3...4), ("archive", 3...4), ("workflows", 3...4),
-            ("sickness", 3...4):
+            ("sickness", 3...4), ("disks", 3...4):
             guard let nodes = Int(words[1]), (1...15).contains(nodes) else { usage() }
             sweep(words[2...]) { seed in
                 if words[0] == "members", !Feature.members.isDrawn(by: seed) { return }
@@ -31,6 +32,7 @@ import Simulation
                 if words[0] == "archive", !Feature.journals.isDrawn(by: seed) || !Feature.results.isDrawn(by: seed) { return }
                 if words[0] == "workflows", !Feature.workflows.isDrawn(by: seed) { return }
                 if words[0] == "sickness", FaultPlan(seed: seed).sicknessTrial == 0 { return }
+                if words[0] == "disks", !FaultPlan.fillsDisksWithDetails(seed: seed) { return }
                 var cluster = SimulatedCluster(seed: seed, nodes: nodes)
                 _ = try cluster.run(milliseconds: milliseconds)
             }
@@ -85,7 +87,7 @@ import Simulation
     }
 
     private static func usage() -> Never {
-        say("usage: MutantHunt simulator|members|flow|archive|workflows|sickness|stops NODES SEEDS [FIRST]")
+        say("usage: MutantHunt simulator|members|flow|archive|workflows|sickness|disks|stops NODES SEEDS [FIRST]")
         say("       MutantHunt room|log SEEDS [FIRST] | search NAME")
         exit(64)
     }

@@ -13,6 +13,9 @@ struct Details: Sendable {
     var repairSync: UInt64?
     /// The last entry of the snapshot that this process has installed last.
     var installed: LogIndex = 0
+    /// The same, once the log that it has replaced is released.
+    var released: LogIndex = 0
+    var keeping = DetailsKeeping()
     var upkeep = DetailsUpkeep()
     var holds = DetailsHolds()
     var peers: DetailsPeers

@@ -21,4 +21,7 @@ package struct DetailsSettings: Sendable {
     package var countAsMemory = false
 
     package init() {}
+
+    /// What new details leave free, unless a sync needs them and all fit into half of it.
+    package var reservedBytes: UInt64 { min(freeBytes / 256, UInt64(unwrittenBytes / 16)) }
 }

@@ -57,8 +57,12 @@ extension Engine {
         }
         if details.peers.isReportDue(now: now) {
             reviewDisksForBacklog()
-            for peer in replica.peers { effects.append(.details(.report(ownCondition), to: peer)) }
+            reportCondition()
             logDetails()
+        }
+        if replica.headroom != .ample {
+            makeRoomForOwnDetails()
+            releaseReplacedLog()
         }
         sweepHolds()
     }
@@ -127,8 +131,8 @@ extension Engine {
                 archive.fillPages(with: search.found, lost: Set(lost), peers: replica.peers, into: &effects)
                 fillPages()
             case .repair(let round):
-                let found = search.foundDetails
-                for copy in found { details.cache.keepUntilStored(copy) }
+                let found = isSavingOwnDetails ? [] : search.foundDetails
+                for copy in found { details.cache.keepUntilStored(copy, isFetched: true) }
                 store(found)
                 let haveAllDenied = replica.peers.allSatisfy((search.attempt?.deniers ?? []).contains)
                 details.repair.fetched(round, found: found.map(\.key), lost: lost, haveAllDenied: haveAllDenied)
@@ -148,7 +152,7 @@ extension Engine {
             details.repairSync = nil
             details.repair.synced(now: now)
         }
-        let mayFetch = 2 * details.cache.unwrittenBytes <= settings.details.unwrittenBytes
+        let mayFetch = !isSavingOwnDetails && 2 * details.cache.unwrittenBytes <= settings.details.unwrittenBytes
         while let step = details.repair.next(now: now, mayFetch: mayFetch) {
             switch step {
             case .audit:
@@ -169,7 +173,9 @@ extension Engine {
         guard let message = bytes.withUnsafeBytes({ try? DetailsMessage.decode($0) }) else { return }
         switch message {
         case .report(let condition):
-            if detailsPeers.contains(peer) { details.peers.take(condition, from: peer, now: turn.now.monotonic) }
+            guard detailsPeers.contains(peer) else { return }
+            details.peers.take(condition, from: peer, now: turn.now.monotonic)
+            details.keeping.take(condition, from: peer)
         case .question(let number, let references):
             details.isInUse = true
             search(references, for: .question(peer, number))
@@ -177,6 +183,8 @@ extension Engine {
             details.searches.take(found, number, from: peer, position: position, searchContext, into: &effects)
         }
     }
+
+    mutating func reportCondition() { for peer in detailsPeers { effects.append(.details(.report(ownCondition), to: peer)) } }
 
     private var ownCondition: DetailsCondition {
         DetailsCondition(
@@ -199,8 +207,11 @@ extension Engine {
 
     // MARK: Operators
 
+    /// A copy counts once a file has it.
+    private var missingDetails: Int { details.repair.missing + details.cache.fetched.count }
+
     private mutating func logDetails() {
-        let (missing, lost) = (details.repair.missing, details.repair.lost.count)
+        let (missing, lost) = (missingDetails, details.repair.lost.count)
         let old = exchange(&details.logged, with: (missing > 0, lost))
         if lost > old.lost { effects.append(.notice(.details(.lost(lost)))) }
         if missing > 0, !old.isMissing { effects.append(.notice(.details(.missing(missing)))) }
@@ -211,7 +222,7 @@ extension Engine {
         var status = BacklogStatus()
         status.refusal = leader.term > 0 ? room.backlog.refusal : .nothing
         (status.bytes, status.limit) = (UInt64(state.machine.largeDetailsBytes), settings.details.limit)
-        (status.missing, status.lost) = (UInt64(details.repair.missing), UInt64(details.repair.lost.count))
+        (status.missing, status.lost) = (UInt64(missingDetails), UInt64(details.repair.lost.count))
         (status.fileBytes, status.heldCount) = (details.upkeep.fileBytes, UInt64(state.machine.heldCount))
         status.heldJobs = state.machine.heldJobs(limit: BacklogStatus.maxHeldJobs).map(\.job)
         return status

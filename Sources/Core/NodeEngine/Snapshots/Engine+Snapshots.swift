@@ -56,10 +56,8 @@ extension Engine {
             snapshots.awaitingDetails = nil
             holdForArchive(effect)
         }
-        // The files may be full of a former backlog, which only the new snapshot frees. The repair goes on afterwards.
-        let isCrowded = details.upkeep.isFull || details.upkeep.fileBytes > settings.details.slackBytes
-        let needsSpace = room.backlog.isNearlyFull && isCrowded
-        guard details.repair.isSettled || needsSpace, let incoming = snapshots.incoming.take() else { return }
+        guard let incoming = snapshots.incoming, prepareToInstall(incoming.state) else { return }
+        snapshots.incoming = nil
         offer(incoming.snapshot, incoming.state, storedBytes: incoming.storedBytes)
         // The last audit was about that state.
         if state.index != incoming.snapshot.index { details.repair.restart() }
@@ -207,7 +205,7 @@ extension Engine {
         }
         // The log that it replaces may have the only other copy of some details.
         snapshots.incoming = (snapshot, fetched, storedBytes, details.repair.foundCount)
-        details.isInUse = true
+        (details.isInUse, details.keeping.choice) = (true, nil)
         details.repair.restart()
     }
 
@@ -275,6 +273,7 @@ extension Engine {
         case .contents, .chunk, .noSnapshot:
             advanceFetch { [now = turn.now] in $0.received(transfer, now: now.monotonic, &$1) }
         case .tookSnapshot(let snapshot):
+            details.keeping.tookSnapshot(snapshot.index, at: peer)
             snapshots.comparison.add(snapshot, of: peer, members: replica.peers.count + 1)
             compareSnapshots()
         case .block(_, _, let bytes): if repair.isWanting { effects.append(.repair(block: bytes)) }

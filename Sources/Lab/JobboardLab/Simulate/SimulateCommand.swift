@@ -52,6 +52,9 @@ struct SimulateCommand: AsyncParsableCommand {
     @Flag(help: "Of these seeds, run only those with an archive of finished jobs.")
     var archive = false
 
+    @Flag(help: "Of these seeds, run only those with full disks and details files.")
+    var fullDisks = false
+
     @Flag(help: "Fail if any kind of fault, state or pair of features was never reached.")
     var requireAll = false
 
@@ -90,6 +93,7 @@ struct SimulateCommand: AsyncParsableCommand {
         var wanted: [Feature?] = [members ? .members : nil, flow ? .groups : nil, workflows ? .workflows : nil]
         if archive { wanted += [.journals, .results] }
         for number in seed..<seed + seeds where wanted.allSatisfy({ $0?.isDrawn(by: number) ?? true }) {
+            if fullDisks, !FaultPlan.fillsDisksWithDetails(seed: number) { continue }
             CrashNote.set(seed: number, nodes: size)
             guard let failure = sweep.run(seed: number) else { continue }
             for line in SimulateReport.lines(failure) { Console.note(line) }

@@ -15,11 +15,35 @@ extension SimulatedCluster {
     }
 
     /// Another process fills nearly the whole disk for up to three seconds. The log continues until it needs a new segment.
+    ///
+    /// Details are in danger only if several nodes have no room for them. So with those it often fills all followers' disks.
     mutating func fillDisk(of node: Int) {
-        report.coverage.add(.fullDisks)
-        nodes[node].disk.capacity = nodes[node].disk.usedSpace + random.below(2 * setup.segmentBytes)
-        trace.note(time, "the disk of node \(nodes[node].id) is nearly full")
-        queue.plan(.spaceRestored(node: node), at: time + 1000 * random.below(3000))
+        let areAll = setup.workload.hasSmallDetailsFiles && random.below(2) == 0
+        for node in areAll ? nodes.indices.filter({ nodes[$0].engine?.replica.isLeader != true }) : [node] {
+            report.coverage.add(.fullDisks)
+            let free = random.below(areAll ? setup.segmentBytes / 2 : 2 * setup.segmentBytes)
+            nodes[node].disk.capacity = nodes[node].disk.usedSpace + free
+            nodes[node].details.wasFull = true
+            trace.note(time, "the disk of node \(nodes[node].id) is nearly full")
+            queue.plan(.spaceRestored(node: node), at: time + 1000 * random.below(3000))
+        }
+    }
+
+    /// Tells the engine what is free while the disk is full, and once when that ends.
+    mutating func reportFullDisk(at node: Int) throws {
+        let isFull = nodes[node].disk.capacity < .max
+        guard isFull || nodes[node].details.isReportedFull, time >= nodes[node].faults.freeAt else { return }
+        nodes[node].details.isReportedFull = isFull
+        guard isFull else { return try step(node, [.diskReport(DiskReport())]) }
+        try checkFreeSpace(at: node)
+        try reportDisk(at: node)
+    }
+
+    mutating func reportDisk(at node: Int) throws {
+        guard let log = nodes[node].log else { return }
+        var report = DiskReport()
+        (report.freeBytes, report.spareBytes) = (log.freeBytes, log.removableSpareBytes)
+        try step(node, [.diskReport(report)])
     }
 
     /// Other processes use up the descriptors or memory for up to three seconds. That begins after a random number of the node's

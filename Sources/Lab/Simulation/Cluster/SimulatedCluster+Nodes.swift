@@ -39,6 +39,7 @@ extension SimulatedCluster {
         try checker.checkTerm(of: replica)
         try checker.members.check(replica)
         try checker.checkCommitted(nodes[node].engine!, from: 1, nodes, &report.coverage)
+        try checkMajorityHasDetails()
         // This snapshot became durable just before the process died, so it was never reported.
         if let found = replica.snapshot { try checker.tookSnapshot(found, at: nodes[node].id) }
         if let journal = nodes[node].journal.service {
@@ -151,7 +152,9 @@ extension SimulatedCluster {
         if engine.replica.isLeader, !before.leads { try checker.checkElection(of: engine.replica, nodes[node].truth) }
         if engine.replica.commit > before.commit {
             trace.note(time, "node \(nodes[node].id) commits entry \(engine.replica.commit)")
+            let members = checker.members.committed.index
             try checker.checkCommitted(engine, from: before.commit + 1, nodes, &report.coverage)
+            if checker.members.committed.index != members { try checkMajorityHasDetails() }
             try checkEndedSessions()
             if checker.reference.state.machine.heldCount > 0, !checker.mayHaveLostDetails {
                 throw Violation("a job is held, although most nodes have its details")
@@ -223,6 +226,7 @@ extension SimulatedCluster {
         case .computeDigest(let state):
             try step(node, [.digestComputed(state.index, Fingerprint.of(state.machine))])
         case .eraseLog: try eraseLog(at: node)
+        case .removeSpare: nodes[node].log?.removeSpare()
         case .raiseFolder(let format): try raiseFolder(of: node, to: format)
         case .backup: throw Violation("no client has asked for a backup")
         case .journal(let work): try perform(work, at: node)
@@ -236,8 +240,7 @@ extension SimulatedCluster {
         case .meet(let peer, let opening): try note(growth: opening, of: peer, at: node)
         case .notice(.installedSnapshot(let index)):
             report.coverage.add(.snapshotInstalls)
-            // On a short disk it may fetch the details afterwards.
-            if nodes[node].disk.capacity < .max { nodes[node].details.lose() }
+            if nodes[node].details.wasFull { nodes[node].details.putOffCopies() }
             if engine.state.index == index { try promiseDetails(of: engine.state, at: node) }
             checker.discards.nodes[node]?.start = nil
             trace.note(time, "node \(nodes[node].id) continues from the snapshot at \(index)")
@@ -319,6 +322,7 @@ extension SimulatedCluster {
         let written = Array(writes[..<done])
         nodes[node].work.finish(done)
         nodes[node].truth.apply(written)
+        try noteShorterLog(at: node)
         if done < writes.count { waitForSpace(node) }
         if let last = written.last { try step(node, [.persisted(upTo: last.number)]) }
         if nodes[node].isRunning, !nodes[node].work.writes.isEmpty, !nodes[node].work.isSyncing { startSync(node) }

@@ -113,6 +113,7 @@ extension SimulatedCluster {
         }
         let base = nodes[node].log!.base.index
         if base > 0 { report.coverage.add(.compactions) }
+        try noteShorterLog(at: node)
         try step(node, [.released(base)])
         plan(.removeOlder(than: index), at: node)
     }

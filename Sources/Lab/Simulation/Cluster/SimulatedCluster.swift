@@ -179,6 +179,7 @@ package struct SimulatedCluster {
             }
             try lookAtStreams(to: node)
             if nodes[node].lacksSpace { try checkFreeSpace(at: node) }
+            if plan.fullDiskEvery > 0 { try reportFullDisk(at: node) }
         case .deferredTurn(let node):
             nodes[node].isTurnPlanned = false
             try step(node, [])

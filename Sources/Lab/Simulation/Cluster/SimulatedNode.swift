@@ -115,6 +115,10 @@ struct SimulatedNode {
         }
         engine = node.engine
         details.service = node.details
+        details.replaysAfter = node.engine.replica.snapshot?.index ?? 0
+        // Damage may have left it only a snapshot whose details it had yet to fetch.
+        if disk.isCorrupt, details.mayLackEnded { details.lose() }
+        details.isReportedFull = false
         if node.engine.state.machine.largeDetailsBytes == 0 { details.settle(files: detailsFiles) }
         folder.start()
         work.headroom = .ample

@@ -19,6 +19,8 @@ package struct DetailsTrial: Sendable {
         case lostRecord
         /// A node is away while one backlog replaces another, and its disk can't hold both.
         case formerBacklog
+        /// Both followers are full, and one of them is away, while jobs are posted and the log grows. Then the leader is wiped.
+        case fullFollowers
     }
 
     private static let board = "details"
@@ -52,6 +54,7 @@ package struct DetailsTrial: Sendable {
         case .newDisk: try replaceDisk(&run)
         case .lostRecord: try loseRecord(&run)
         case .formerBacklog: try replaceBacklog(&run)
+        case .fullFollowers: try fillFollowers(&run)
         }
         try awaitCopies(&run)
         if random.below(2) == 0 { try run.kill(try run.leaderOffset(), forGood: false) }
@@ -105,6 +108,30 @@ package struct DetailsTrial: Sendable {
         try run.cluster.start(away)
         try awaitCopies(&run)
         run.leave(1 << 30, freeAt: away)
+    }
+
+    private mutating func fillFollowers(_ run: inout RoomRun) throws {
+        let (leader, followers) = (try run.leaderOffset(), run.followers)
+        for node in followers { run.leave(24 << 10, freeAt: node) }
+        try run.kill(followers[0], forGood: true)
+        try run.pass(milliseconds: 200)
+        for _ in 0..<40 where try offer(1, &run) == nil { try run.pass(milliseconds: 20) }
+        // Workers go on, for longer than the spare segments last.
+        for _ in 0..<100 {
+            let job = open[Int(random.below(UInt64(open.count)))]
+            let claim = Command.claim(board: Self.board, job: job, who: "worker", leaseMilliseconds: 60_000)
+            guard case .claimed(let jobs) = try run.write([claim])[0] else { throw Violation("a full follower stops a claim") }
+            let credential = ClaimCredential(board: Self.board, job: job, who: "worker", fence: jobs[0].fence)
+            _ = try run.write([.abandon(credential, delayMilliseconds: nil, failure: nil)])
+            try run.pass(milliseconds: 20)
+        }
+        run.cluster.nodes[followers[0]].installed.isInService = true
+        try run.cluster.start(followers[0])
+        try run.wait(for: "the follower that was away") { cluster in
+            cluster.nodes.allSatisfy { $0.engine?.state.index == cluster.checker.reference.state.index && !$0.isDamaged }
+        }
+        try run.cluster.empty(leader)
+        for node in followers { run.leave(1 << 30, freeAt: node) }
     }
 
     private mutating func loseRecord(_ run: inout RoomRun) throws {
@@ -184,13 +211,17 @@ package struct DetailsTrial: Sendable {
     private mutating func takeJob() -> JobID { open.remove(at: Int(random.below(UInt64(open.count)))) }
 
     private mutating func post(_ count: UInt64, _ run: inout RoomRun) throws {
+        if let error = try offer(count, &run) { throw Violation("a post fails: \(error)") }
+    }
+
+    /// Returns why the jobs are refused, if they are.
+    private mutating func offer(_ count: UInt64, _ run: inout RoomRun) throws -> JobboardError? {
         let ids = (posted..<posted + count).map { JobID(high: 1, low: $0) }
         let jobs = ids.map { NewJob(id: $0, name: "work", details: details(of: $0)) }
-        if let error = try run.write([.post(board: Self.board, jobs: jobs)])[0].refusal {
-            throw Violation("a post fails: \(error)")
-        }
+        if let error = try run.write([.post(board: Self.board, jobs: jobs)])[0].refusal { return error }
         posted += count
         open += ids
+        return nil
     }
 
     private mutating func consume(_ id: JobID, _ run: inout RoomRun) throws {

@@ -1,16 +1,18 @@
 import BoardState
-import Primitives
+import Consensus
 import WireFormat
 
 /// The details that the committed log has given each job, against which all answers are checked.
 struct ReferenceDetails {
     /// All large details so far.
     private(set) var byKey: [UInt64: [UInt8]] = [:]
+    /// The entry that has set each of them.
+    private(set) var entries: [UInt64: LogIndex] = [:]
     /// Each job's details over time; nil for small ones.
     private var versions: [JobID: Set<[UInt8]?>] = [:]
 
-    mutating func take(_ added: [LargeDetails], _ events: [JobEvent]) {
-        for details in added { byKey[details.key] = details.bytes }
+    mutating func take(_ added: [LargeDetails], _ events: [JobEvent], in entry: LogIndex) {
+        for details in added { (byKey[details.key], entries[details.key]) = (details.bytes, entry) }
         for event in events where [.posted, .replaced, .continued].contains(event.kind) {
             if let job = event.job { versions[job, default: []].insert(byKey[event.position]) }
         }

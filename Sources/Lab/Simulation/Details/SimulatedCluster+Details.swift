@@ -34,6 +34,7 @@ extension SimulatedCluster {
         var reports: [DetailsReport] = []
         for work in waiting.prefix(count) {
             let files = nodes[node].detailsFiles
+            if case .drop = work { nodes[node].details.putOffCopies() }
             let isStoring = if case .store = work { true } else { false }
             let cutsPower = phase == .faulty && plan.powerLossEvery > 0 && !isStoring && nodes[node].details.random.below(24) == 0
             if cutsPower { nodes[node].disk.callsUntilPowerLoss = 1 + Int(nodes[node].details.random.below(6)) }
@@ -49,15 +50,20 @@ extension SimulatedCluster {
             }
             if reports.contains(where: \.isOfDamage) { nodes[node].details.lose() }
             guard case .tend(let orders) = work else { continue }
-            if !orders.isLacking, !reports.contains(where: \.isOfDamage) { nodes[node].details.settle(files: files) }
+            if !orders.isLacking, !reports.contains(where: \.isOfDamage) {
+                let wasLost = nodes[node].details.mayLack
+                nodes[node].details.settle(files: files)
+                if wasLost { try checkMajorityHasDetails() }
+            }
             if !Set(files).isSubset(of: nodes[node].detailsFiles) {
                 report.coverage.add(.detailsFilesRemoved)
                 try checkPromisedDetails(at: node)
+                try checkMajorityHasDetails()
             }
             if phase == .faulty, plan.corruptionEvery > 0, nodes[node].details.random.below(8) == 0 { damageDetails(of: node) }
         }
         for case .read(_, let found?) in reports where !found.isEmpty { report.coverage.add(.detailsRead) }
-        if nodes.count(where: { $0.details.mayLack && $0.installed.isInService }) > (mayBeOnlyVoter(nodes[node].id) ? 0 : 1) {
+        if nodes.count(where: { !$0.details.isWhole && $0.installed.isInService }) > (mayBeOnlyVoter(nodes[node].id) ? 0 : 1) {
             checker.mayHaveLostDetails = true
         }
         try step(node, reports.map { .details($0) })
@@ -67,10 +73,10 @@ extension SimulatedCluster {
 
     /// The node relies on a snapshot with this state from now on.
     mutating func promiseDetails(of state: AppliedState, at node: Int) throws {
-        guard state.machine.largeDetailsBytes > 0, !nodes[node].details.mayLack, !checker.mayHaveLostDetails else { return }
+        guard state.machine.largeDetailsBytes > 0, nodes[node].details.isWhole, !checker.mayHaveLostDetails else { return }
         var keys = state.machine.detailsReferences.map(\.key)
         if nodes[node].details.mayLackEnded {
-            guard !nodes.contains(where: \.details.mayLack) else { return }
+            guard nodes.allSatisfy(\.details.isWhole) else { return }
             let live = Set(checker.reference.state.machine.detailsReferences.map(\.key))
             keys = keys.filter(live.contains)
         }
@@ -82,10 +88,7 @@ extension SimulatedCluster {
     private mutating func checkPromisedDetails(at node: Int, also coming: LogIndex? = nil) throws {
         let (disk, cluster) = (nodes[node].disk.copy(), BlockCodec.clusterTag(setup.settings.cluster))
         disk.crash { _ in .old }
-        var durable: Set<UInt64> = []
-        for number in try DetailsFile.numbers(on: disk) {
-            durable.formUnion(try DetailsFile(number, on: disk, cluster: cluster, reading: .index).copies.map(\.key))
-        }
+        let durable = try nodes[node].durableDetails(of: setup)
         let kept = try SnapshotStore(on: disk, cluster: cluster, chunkBytes: SnapshotContents.usualChunkBytes).indexes()
         for index in kept.filter({ [base = nodes[node].engine?.replica.log.base.index ?? 0] in $0 >= base })
             + (coming.map { [$0] } ?? [])

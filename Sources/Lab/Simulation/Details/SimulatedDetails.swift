@@ -15,6 +15,13 @@ struct SimulatedDetails {
     var random: SplitMix64
     /// A fault has taken records, which the node may not have fetched again.
     private(set) var mayLack = false
+    /// Its disk has been full, so it may install a snapshot before it has the details, until it has fetched them.
+    var wasFull = false
+    private(set) var hasPutOffCopies = false
+    /// The engine was last told that the disk is full.
+    var isReportedFull = false
+    /// A start would replay no entry up to this one, so its details count only if a file has them.
+    var replaysAfter: LogIndex = 0
     /// The files that were corrupted, until the node has removed them.
     var corruptFiles: Set<String> = []
     /// It has fetched a snapshot or lost records, and can't get those whose jobs have ended on its peers.
@@ -26,9 +33,15 @@ struct SimulatedDetails {
 
     mutating func lose() { (mayLack, mayLackEnded, promised) = (true, true, [:]) }
 
+    /// Unlike a loss, this is no excuse for a job that too few disks have.
+    mutating func putOffCopies() { (hasPutOffCopies, mayLackEnded, promised) = (true, true, [:]) }
+
+    var isWhole: Bool { !mayLack && !hasPutOffCopies }
+
     /// The node knows of nothing that it lacks. `files`: those in its folder.
     mutating func settle(files: [String]) {
         corruptFiles.formIntersection(files)
+        hasPutOffCopies = false
         if corruptFiles.isEmpty { mayLack = false }
     }
 }

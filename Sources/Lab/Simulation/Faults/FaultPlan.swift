@@ -186,6 +186,11 @@ package struct FaultPlan: Sendable, Equatable {
     /// The newest format that the cluster can reach.
     var lastFormat: DataFormat { upgradeEvery > 0 ? .newest : firstFormat }
 
+    /// Whether the run of this seed has both full disks and details files.
+    package static func fillsDisksWithDetails(seed: UInt64) -> Bool {
+        FaultPlan(seed: seed).fullDiskEvery > 0 && Feature.detailsFiles.isDrawn(by: seed)
+    }
+
     /// All faults with their names, so that `Shrinking` can leave out one after another.
     package static var faults: [(name: String, path: WritableKeyPath<FaultPlan, UInt64>)] {
         [

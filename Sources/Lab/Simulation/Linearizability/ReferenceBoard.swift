@@ -65,7 +65,7 @@ struct ReferenceBoard {
             if let name = call.key?.name { try checkKey(name, entry) }
         }
         let new = state.end(entry)
-        details.take(state.takeDetailsChanges()?.added ?? [], new)
+        details.take(state.takeDetailsChanges()?.added ?? [], new, in: entry.index)
         for call in calls {
             if case .expireSession(let session) = call.command { endedSessions.append(session) }
         }

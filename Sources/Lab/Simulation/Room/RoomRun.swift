@@ -53,6 +53,7 @@ struct RoomRun {
     mutating func leave(_ bytes: UInt64, freeAt node: Int) {
         capacities[node] = cluster.nodes[node].disk.usedSpace + cluster.nodes[node].journal.disk.usedSpace + bytes
         cluster.checker.discards.nodes[node, default: .init()].wasShort = true
+        cluster.nodes[node].details.wasFull = true
     }
 
     /// Does what a real node's timer does: tells the log and the archive what to keep room for, and the engine what is free.
@@ -65,9 +66,7 @@ struct RoomRun {
         cluster.nodes[node].journal.service?.finished?.flush()
         cluster.nodes[node].work.deferredBytes = room.deferredBytes
         try cluster.checkFreeSpace(at: node)
-        var report = DiskReport()
-        report.freeBytes = cluster.nodes[node].log?.freeBytes
-        try cluster.step(node, [.diskReport(report)])
+        try cluster.reportDisk(at: node)
     }
 
     // MARK: Time

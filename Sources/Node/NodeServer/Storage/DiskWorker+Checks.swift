@@ -62,6 +62,7 @@ extension DiskWorker {
         report.storedBytes = log.counters.storedBytes
         report.diskBytes = log.counters.diskBytes
         report.freeBytes = log.freeBytes
+        report.spareBytes = log.removableSpareBytes
         report.syncs = log.counters.syncs
         report.repair = repairs
         report.repair.missingBlocks = UInt64(log.missing?.indexes.count ?? 0)

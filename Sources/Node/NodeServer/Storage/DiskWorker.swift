@@ -34,6 +34,7 @@ final class DiskWorker: @unchecked Sendable {
         case erase
         /// The preparation of a spare segment has ended. If it failed: the reason.
         case spareEnded(DiskError.Reason?)
+        case removeSpare
         /// See `EventLog.wantsSpare`.
         case leaveRoom(forDeferred: UInt64)
         /// See `EventLog.expectsGrowth`.
@@ -189,6 +190,9 @@ final class DiskWorker: @unchecked Sendable {
         case .spareEnded(let failure):
             spares.ended()
             try log.spareEnded(failure)
+            checkFreeSpace()
+        case .removeSpare:
+            log.removeSpare()
             checkFreeSpace()
         case .leaveRoom(let bytes): spares.deferredBytes = bytes
         case .expectGrowth(let isExpected): log.expectsGrowth = isExpected

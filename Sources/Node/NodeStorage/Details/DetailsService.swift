@@ -86,6 +86,8 @@ package final class DetailsService: DetailsRecorder {
 
     package var hasFiles: Bool { !catalog.files.isEmpty }
 
+    func lacksAny(of machine: BoardMachine) -> Bool { machine.detailsReferences.contains { catalog.copies(of: $0.key).isEmpty } }
+
     package func store(_ details: [LargeDetails]) throws(EventLogError) -> [UInt64] {
         try tolerating { () throws(EventLogError) in try writer.write(details) }
         return writer.takeStored()

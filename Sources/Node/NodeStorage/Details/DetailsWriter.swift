@@ -16,7 +16,6 @@ final class DetailsWriter {
     private let disk: any Disk
     /// With less free space, no second copies are made.
     private let pairingBytes: UInt64
-    /// What new details leave free, unless a sync needs them and all fit into half of it.
     private let reservedBytes: UInt64
     /// What a full disk hasn't taken.
     private var waiting: ArraySlice<LargeDetails> = []
@@ -29,7 +28,7 @@ final class DetailsWriter {
             catalog.with { $0.add(file) }
         }
         (self.disk, batchBytes, pairingBytes) = (disk, settings.batchBytes, settings.freeBytes / 2)
-        reservedBytes = min(settings.freeBytes / 256, UInt64(settings.unwrittenBytes / 16))
+        reservedBytes = settings.reservedBytes
         unpaired = Set(catalog.files.map(\.number))
     }
 

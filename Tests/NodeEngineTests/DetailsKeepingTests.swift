@@ -1,0 +1,52 @@
+import Consensus
+import Testing
+
+@testable import NodeEngine
+
+/// Node 1 is full, and asks whether it may drop its copies.
+@Suite struct DetailsKeepingTests {
+    private var keeping = DetailsKeeping()
+    private let three = Configuration(voters: [NodeID(1), NodeID(2), NodeID(3)])
+
+    private mutating func report(from peer: UInt64, isWhole: Bool = true, hasLosses: Bool = false) {
+        keeping.take(DetailsCondition(isWhole: isWhole, hasLosses: hasLosses, isNearlyFull: false), from: NodeID(peer))
+    }
+
+    private mutating func file(through index: LogIndex, at peers: UInt64...) {
+        for peer in peers {
+            keeping.tookSnapshot(index, at: NodeID(peer))
+            report(from: peer)
+        }
+    }
+
+    @Test mutating func `a peer's snapshot counts only while its later reports say that it lacks nothing`() {
+        file(through: 10, at: 2)
+        report(from: 3)
+        keeping.tookSnapshot(10, at: NodeID(3))
+        #expect(!keeping.areFiledElsewhere(through: 10, among: three))
+        report(from: 3)
+        #expect(keeping.areFiledElsewhere(through: 10, among: three) && !keeping.areFiledElsewhere(through: 11, among: three))
+        report(from: 3, hasLosses: true)
+        #expect(!keeping.areFiledElsewhere(through: 10, among: three))
+        report(from: 3, isWhole: false)
+        #expect(!keeping.areFiledElsewhere(through: 10, among: three))
+    }
+
+    @Test mutating func `a majority of the future voters must have the details too`() {
+        let changing = three.changing(to: [NodeID(1), NodeID(2), NodeID(4)], learners: [.init(id: NodeID(4), nonce: 1)])
+        file(through: 10, at: 2, 3)
+        #expect(!keeping.areFiledElsewhere(through: 10, among: changing))
+        file(through: 12, at: 4)
+        #expect(keeping.areFiledElsewhere(through: 10, among: changing))
+    }
+
+    @Test func `a copy from a peer becomes the node's own once its log has it too`() {
+        var cache = DetailsCache(limit: 0)
+        let (first, second) = (LargeDetails(key: 1, bytes: [1, 2, 3]), LargeDetails(key: 2, bytes: [4, 5]))
+        cache.keepUntilStored(first)
+        for details in [first, second] { cache.keepUntilStored(details, isFetched: true) }
+        #expect(cache.fetched == [2] && cache.ownBytes == 3)
+        cache.keepUntilStored(second)
+        #expect(cache.fetched.isEmpty && cache.ownBytes == 5)
+    }
+}
