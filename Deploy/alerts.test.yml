@@ -583,5 +583,5 @@ tests:
         alertname: JobboardWorkflowsHeld
         exp_alerts:
           - exp_labels: {cluster: c, board: a, severity: warning}
-            exp_annotations: {summary: "Strict workers can't go on with jobs of board a; 'jobboard explain' says why."}
+            exp_annotations: {summary: "Workers can't go on with jobs of board a; 'jobboard explain' says why."}
       - {eval_time: 25m, alertname: JobboardWorkflowsHeld, exp_alerts: []}

@@ -239,7 +239,7 @@ groups:
         expr: max by (cluster, board) (jobboard_board_held) > 0
         for: 15m
         labels: {severity: warning}
-        annotations: {summary: "Strict workers can't go on with jobs of board {{ $labels.board }}; 'jobboard explain' says why."}
+        annotations: {summary: "Workers can't go on with jobs of board {{ $labels.board }}; 'jobboard explain' says why."}
       - alert: JobboardTrashGrows
         expr: max by (cluster, board) (increase(jobboard_events_total{event="TRASHED"}[1h])) > 100
         labels: {severity: warning}
