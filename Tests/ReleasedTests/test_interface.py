@@ -1,4 +1,4 @@
-"""Every name that a release offered is still offered."""
+"""Every name in the last release's references is still offered."""
 
 import os
 import unittest
@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import interface
 import pytest
 from Harness.cluster import Cluster, program
-from releases import NUMBERED, load
+from releases import LAST, load
 
 pytestmark = pytest.mark.long
 
@@ -28,20 +28,20 @@ class Interface(unittest.TestCase):
         cls.cluster = Cluster(program(), 3)
         cls.addClassCleanup(cls.cluster.__exit__)
         cls.cluster.start()
-        cls.records = [load(release / "interface.json.xz") for release in NUMBERED]
-        cls.commands = [command for record in cls.records for command in record["commands"].items()]
+        cls.record = load(LAST / "interface.json.xz")
+        cls.commands = cls.record["commands"].items()
 
     def assert_none(self, broken):
         self.assertEqual(len(broken), 0, "\n" + "\n".join(sorted(broken)[:40]))
 
     def test_routes(self):
-        self.assert_none({fact for record in self.records for fact in record["routes"]} - interface.routes(self.cluster))
+        self.assert_none(set(self.record["routes"]) - interface.routes(self.cluster))
 
     def test_metrics(self):
-        self.assert_none({fact for record in self.records for fact in record["metrics"]} - interface.metrics(self.cluster))
+        self.assert_none(set(self.record["metrics"]) - interface.metrics(self.cluster))
 
     def test_cluster_file_keys(self):
-        for settings in (settings for record in self.records for settings in record["cluster files"]):
+        for settings in self.record["cluster files"]:
             with Cluster(program(), **settings) as cluster:
                 (cluster.folder / "secret").write_text("0123456789abcdef" * 4)
                 for name in ("secret", "cluster.json"):

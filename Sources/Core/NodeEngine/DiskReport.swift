@@ -9,7 +9,7 @@ package struct DiskReport: Sendable, Equatable {
     package var diskBytes: UInt64 = 0
     /// Nil until it is known.
     package var freeBytes: UInt64?
-    /// What `removeSpare` would free.
+    /// What `lendSpare` would free.
     package var spareBytes: UInt64 = 0
     package var syncs: UInt64 = 0
     package var syncP99Microseconds: UInt64 = 0

@@ -11,6 +11,7 @@ struct LogSpace {
     /// A write waits because no segment could be made for it.
     var isBlocked = false
     var expectsGrowth = false
+    var isLent = false
     /// As of the last check, further spares would take nothing that the archive or a snapshot needs.
     var isRoomy = false
     /// The newest snapshot's file name and size, from which the size of the next one is estimated.
@@ -46,13 +47,17 @@ extension EventLog {
     /// As `wantsSpare` has found it last.
     package var freeBytes: UInt64? { space.freeBytes }
 
-    /// What `removeSpare` would free. The log needs two files, since it can release a segment only once it writes to another.
+    /// What `lendSpare` would free. The log needs two files, since it can release a segment only once it writes to another.
     package var removableSpareBytes: UInt64 {
         !spares.isEmpty && segments.files.count + spares.count > 2 ? options.segmentBytes : 0
     }
 
-    /// Leaves the space of one spare to other files.
-    package func removeSpare() { if removableSpareBytes > 0 { spares.trim(to: spares.count - 1, on: disk) } }
+    /// Leaves the space of one spare to other files. The disk counts as tight until a call with false, or the next spare would
+    /// take that space first.
+    package func lendSpare(_ isLent: Bool) {
+        space.isLent = isLent
+        if isLent, removableSpareBytes > 0 { spares.trim(to: spares.count - 1, on: disk) }
+    }
 
     /// While this is set and the disk has plenty of space, more released segments are kept, which saves filling new ones.
     package var expectsGrowth: Bool {
@@ -74,7 +79,7 @@ extension EventLog {
         let snapshot = space.nextSnapshotBytes(on: disk)
         space.isRoomy = free >= 64 * options.segmentBytes + (2 << 30) + 2 * snapshot + 3 * deferred
         spares.trim(to: max(spareLimit, options.readySpares), on: disk)
-        space.isTight = free < options.segmentBytes + snapshot + 2 * deferred + deferred / 4
+        space.isTight = space.isLent || free < options.segmentBytes + snapshot + 2 * deferred + deferred / 4
         return needsSpare && !space.isTight
     }
 

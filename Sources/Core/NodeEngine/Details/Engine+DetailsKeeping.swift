@@ -49,18 +49,22 @@ extension Engine {
     /// Called on each tick of a disk that is short. Gives own details the space of a spare segment, if only that lets them fit.
     /// Snapshots then go on releasing the log, and the missing spare has posts refused before the details outgrow that space.
     mutating func makeRoomForOwnDetails() {
+        if details.keeping.hasBorrowedSpare, !isSavingOwnDetails {
+            details.keeping.hasBorrowedSpare = false
+            effects.append(.lendSpare(false))
+        }
         let (spare, now) = (report.disk.spareBytes, turn.now.monotonic)
         guard spare > 0, let free = report.disk.freeBytes, now >= details.keeping.nextSpare, !replica.members.isOnlyVoter else {
             return
         }
-        let own = UInt64(details.cache.ownBytes)
-        let fitsNow = own <= free / 2 || own + settings.details.reservedBytes <= free
-        guard !fitsNow, own <= free + spare, details.upkeep.isFull || replica.headroom.isShort || own > free + spare / 2 else {
-            return
-        }
+        let (own, reserved) = (UInt64(details.cache.ownBytes), settings.details.reservedBytes)
+        func fits(in bytes: UInt64) -> Bool { own <= bytes / 2 || own + reserved <= bytes }
+        let isUrgent = details.upkeep.isFull || replica.headroom.isShort || own > free + spare / 2
+        guard !fits(in: free), fits(in: free + spare), isUrgent else { return }
         // By then the disk's report shows the effect.
         details.keeping.nextSpare = now + 4 * settings.archiveInterval
-        effects.append(.removeSpare)
+        details.keeping.hasBorrowedSpare = true
+        effects.append(.lendSpare(true))
         save(details.cache.flush(), dropping: details.cache.fetched)
     }
 

@@ -39,6 +39,11 @@ extension SimulatedCluster {
         try reportDisk(at: node)
     }
 
+    mutating func lendSpare(_ isLent: Bool, at node: Int) throws {
+        nodes[node].log?.lendSpare(isLent)
+        try checkFreeSpace(at: node)
+    }
+
     mutating func reportDisk(at node: Int) throws {
         guard let log = nodes[node].log else { return }
         var report = DiskReport()

@@ -226,7 +226,7 @@ extension SimulatedCluster {
         case .computeDigest(let state):
             try step(node, [.digestComputed(state.index, Fingerprint.of(state.machine))])
         case .eraseLog: try eraseLog(at: node)
-        case .removeSpare: nodes[node].log?.removeSpare()
+        case .lendSpare(let isLent): try lendSpare(isLent, at: node)
         case .raiseFolder(let format): try raiseFolder(of: node, to: format)
         case .backup: throw Violation("no client has asked for a backup")
         case .journal(let work): try perform(work, at: node)

@@ -63,7 +63,9 @@ extension SimulatedCluster {
             if phase == .faulty, plan.corruptionEvery > 0, nodes[node].details.random.below(8) == 0 { damageDetails(of: node) }
         }
         for case .read(_, let found?) in reports where !found.isEmpty { report.coverage.add(.detailsRead) }
-        if nodes.count(where: { !$0.details.isWhole && $0.installed.isInService }) > (mayBeOnlyVoter(nodes[node].id) ? 0 : 1) {
+        // Full disks alone lose nothing. It takes damage too.
+        let lacking = nodes.filter { !$0.details.isWhole && $0.installed.isInService }
+        if lacking.count > (mayBeOnlyVoter(nodes[node].id) ? 0 : 1), lacking.contains(where: \.details.mayLack) {
             checker.mayHaveLostDetails = true
         }
         try step(node, reports.map { .details($0) })

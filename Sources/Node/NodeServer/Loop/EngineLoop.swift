@@ -325,7 +325,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
                 }
                 NoticeLog(logger: logger).write(notice)
             case .persist, .load, .answer, .takeSnapshot, .computeDigest, .journal, .openSnapshot, .storeChunk, .finishSnapshot,
-                .repair, .combine, .release, .eraseLog, .removeSpare, .meet, .backup, .raiseFolder, .details:
+                .repair, .combine, .release, .eraseLog, .lendSpare, .meet, .backup, .raiseFolder, .details:
                 storage.carryOut(effect)
             case .send, .transfer, .halt: break
             }

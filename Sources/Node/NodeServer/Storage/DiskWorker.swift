@@ -34,7 +34,8 @@ final class DiskWorker: @unchecked Sendable {
         case erase
         /// The preparation of a spare segment has ended. If it failed: the reason.
         case spareEnded(DiskError.Reason?)
-        case removeSpare
+        /// See `EventLog.lendSpare`.
+        case lendSpare(Bool)
         /// See `EventLog.wantsSpare`.
         case leaveRoom(forDeferred: UInt64)
         /// See `EventLog.expectsGrowth`.
@@ -191,8 +192,8 @@ final class DiskWorker: @unchecked Sendable {
             spares.ended()
             try log.spareEnded(failure)
             checkFreeSpace()
-        case .removeSpare:
-            log.removeSpare()
+        case .lendSpare(let isLent):
+            log.lendSpare(isLent)
             checkFreeSpace()
         case .leaveRoom(let bytes): spares.deferredBytes = bytes
         case .expectGrowth(let isExpected): log.expectsGrowth = isExpected

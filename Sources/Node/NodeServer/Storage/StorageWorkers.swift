@@ -77,7 +77,7 @@ struct StorageWorkers {
             // A backup keeps its snapshot open, so that can go.
             snapshots.removeOlder(than: index)
         case .eraseLog: work.append(.erase)
-        case .removeSpare: work.append(.removeSpare)
+        case .lendSpare(let isLent): work.append(.lendSpare(isLent))
         case .backup(let client, let step, let stored): backups.take(step, from: client, stored: stored)
         case .meet(let peer, let opening): work.append(.meetGrown(peer, opening))
         case .reply, .send, .transfer, .notice, .halt: fatalError("\(effect) does not concern the data folder")
