@@ -22,6 +22,13 @@ import WireFormat
         #expect(client.greet(leader: client.node).sends.count == 1)
     }
 
+    @Test func `an older node can still be asked about itself`() {
+        let client = ClientHarness { $0.followsLeader = false }
+        client.knowsAttempts = false
+        client.submit(1, .read(.status, fresh: false))
+        #expect(client.greet(leader: client.node).sends.count == 1)
+    }
+
     @Test func `a node that tells nothing of itself is not taken for an older one`() {
         let client = ClientHarness()
         client.knowsAttempts = false

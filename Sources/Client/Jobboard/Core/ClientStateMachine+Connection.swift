@@ -17,8 +17,9 @@ extension ClientStateMachine {
             let cause = JobboardError.Cause(.otherCluster, "\(node) belongs to cluster '\(hello.cluster)'", at: node)
             return leave(node, because: cause, now: now, actions: &actions)
         }
-        // A node that is recovering, or refuses the token, names neither a leader nor what it knows.
-        guard hello.knowsAttempts || hello.leader == nil else {
+        // A node that is recovering, or refuses the token, names neither a leader nor what it knows. And before an upgrade,
+        // operators must be able to ask each node for its status.
+        guard hello.knowsAttempts || hello.leader == nil || !configuration.followsLeader else {
             endCalls(with: .olderCluster, now: now, actions: &actions)
             return leave(node, because: .init(.other, "\(node) is older than 0.6.0", at: node), now: now, actions: &actions)
         }

@@ -26,7 +26,7 @@ struct MembersListCommand: AsyncParsableCommand {
         guard let status = ClusterStatus.bestInformed(ClusterStatus.serving(reports)) else {
             throw ClusterStatus.failure(reports) ?? .failed("no node is serving")
         }
-        guard let members = status.membership else { throw JobboardError.oldCluster }
+        guard let members = status.membership else { throw JobboardError.olderCluster }
         let rows = members.nodes.map { node in
             Row(
                 node: node, role: node.id == status.leader ? "leader" : node.role.name,

@@ -46,7 +46,7 @@ struct AcknowledgeLossCommand: AsyncParsableCommand {
     static func losses(in archive: ArchiveStatus) throws(JobboardError) -> [Loss] {
         var losses: [Loss] = []
         for part in ArchivePart.allCases.reversed() where archive[part].unacknowledged > 0 {
-            guard let details = archive[part].details else { throw JobboardError.oldCluster }
+            guard let details = archive[part].details else { throw JobboardError.olderCluster }
             losses.append((part, details.lostPositions))
         }
         return losses
