@@ -14,6 +14,7 @@ from test_step_commands import working
 MARK = "$retry#unrecorded-errors"
 CARD = "jobboard step run charge -- touch $JOBBOARD_JOB"
 INVOICE = "jobboard step run invoice -- true"
+MAIL = "jobboard step run mail -- true"
 ORDER = f"set -e; {CARD} || {{ [ $? = 10 ] || exit; {INVOICE}; }}; jobboard step run ship -- true"
 
 
@@ -65,9 +66,28 @@ def test_no_wait_before_a_step(node: Board, new: str) -> None:
 
 
 @pytest.mark.long
-def test_a_step_in_another_branch_does_not_hide_the_invoice(node: Board) -> None:
+@pytest.mark.parametrize(
+    "script",
+    [
+        f"{MAIL} & wait; {ORDER}",
+        f"(until [ -e mailed ]; do sleep 0.05; done; {ORDER}) & {MAIL}; touch mailed; wait",
+        f"printf '%s\\0' '{MAIL}' '{ORDER}' | xargs -0 -n 1 sh -c",
+    ],
+    ids=["in the background", "beside a slow branch", "under xargs"],
+)
+def test_a_step_in_another_branch_does_not_hide_the_invoice(node: Board, script: str) -> None:
     begun(node, "invoice", "mail")
-    assert "gone on to 'invoice'" in check(node, f"jobboard step run mail -- true & wait; {ORDER}").stdout
+    assert "gone on to 'invoice'" in check(node, script).stdout
+
+
+def test_a_job_with_steps_only_in_its_checkpoint_stays_recognizable(node: Board) -> None:
+    job = post(node, "order")
+    body = {"who": "w", "fence": claim(node, job)["fence"], "checkpoint": {"$steps": {"reserve": None}}}
+    send(node, f"/v1/boards/{node.environment['JOBBOARD_BOARD']}/jobs/{job}/extend", body)
+    node.succeed("abandon", job, "--who", "w")
+    with working(node, "set -e; jobboard step run reserve -- false; jobboard step wait paid"):
+        until(node, job, "suspended")
+    assert MARK in steps(show(node, job))
 
 
 def test_inner_steps_and_other_branches_cause_no_hold(node: Board) -> None:
@@ -75,7 +95,6 @@ def test_inner_steps_and_other_branches_cause_no_hold(node: Board) -> None:
     script = f"""
         jobboard step run outer -- false
         {CARD} &
-        until [ -e $JOBBOARD_RUN_FOLDER/concurrent ]; do sleep 0.05; done
         jobboard step run mail -- false
         wait
     """

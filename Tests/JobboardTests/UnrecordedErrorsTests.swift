@@ -33,7 +33,7 @@ import Testing
             try await pay(context)
         }
         let reason = try #require(try await worker.check().first).reason
-        #expect(reason.contains("step 'card' is new") && reason.contains("--from-step 'invoice'"))
+        #expect(reason.contains("step 'card' is new") && reason.contains("--from-step invoice"))
         let held = try await bench.run(id, for: .seconds(2), worker)
         #expect(held.hold?.reason == reason && held.hold?.count ?? 0 > 1 && held.failures == 0 && notes.all.isEmpty)
         guard way == "version" else {
@@ -54,8 +54,9 @@ import Testing
     @Test func `a later step of the handler's own task doesn't hide the invoice of another`() async throws {
         let id = try await post(["invoice", "mail"])
         let worker = bench.worker { (context: Context) in
-            async let paid: Void = pay(context)
             try await bench.work("mail", context)
+            // As if the task had been started before, and were slow.
+            async let paid: Void = pay(context)
             try await paid
         }
         #expect(try await bench.run(id, worker).hold?.reason.contains("'invoice'") == true && notes.all.isEmpty)
@@ -65,10 +66,9 @@ import Testing
         let id = try await post(["inner", "outer", "mail"])
         let worker = bench.worker { (context: Context) in
             try await context.step("outer") { try await bench.work("inner", context) }
-            async let shipped: Void = bench.work("ship", context)
-            await Task.yield()
-            try await bench.work("mail", context)
-            try await shipped
+            async let mailed: Void = bench.work("mail", context)
+            try await bench.work("ship", context)
+            try await mailed
             try await context.sleep("rest", for: hour)
         }
         #expect(try await bench.run(id, for: hour, worker).state == .complete && notes.all == ["ship"])

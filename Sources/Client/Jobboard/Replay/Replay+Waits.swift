@@ -92,7 +92,6 @@ extension Replay {
     private mutating func place(
         _ name: String, _ wanted: [NewStep], isRace: Bool, _ origin: Origin, hasWaited: Bool
     ) throws(Refusal) -> (name: String, digest: UInt64)? {
-        unrecorded?.note([], in: origin.task)
         let request = WaitMatcher.Request(name: name, steps: wanted, isRace: isRace, task: origin.task)
         switch waitCounts.matcher?.match(request, hasWaited: hasWaited) {
         case .step(let step, let digest): return (step, digest)

@@ -1,4 +1,5 @@
 package import BoardRules
+import Primitives
 
 /// What a run must heed in a job whose earlier runs have not recorded their errors.
 ///
@@ -13,16 +14,11 @@ struct UnrecordedErrors: Sendable {
         var time: JobTimestamp?
     }
 
-    /// The task that has called the handler.
-    var root = 0
     /// The last step whose error the handler has got.
     var failedStep: String?
     private let inCheckpoint: [String]
+    /// A new task starts at the beginning, since the one that has started it may have gone on meanwhile.
     private var positions: [Int: Position] = [:]
-    /// Where a task starts: behind the steps that the handler has passed before it had another task.
-    private var common = Position()
-    /// How often a replay may still wait for other tasks, so that `common` can pass unasked steps. That bounds the delay.
-    private var patience = 8
 
     init(_ claim: Replay.Claim) { inCheckpoint = claim.checkpoint.handlersSteps }
 
@@ -30,51 +26,29 @@ struct UnrecordedErrors: Sendable {
         claim.offset(of: name) ?? inCheckpoint.firstIndex { $0.hasSameBytes(as: name) }.map { $0 - inCheckpoint.count }
     }
 
-    private func advancesCommon(_ task: Int) -> Bool { task == root && positions.count == 1 && patience > 0 }
-
     /// The task asks for a step.
     mutating func note(step name: String, of claim: Replay.Claim, in task: Int) {
-        let offset = offset(of: name, in: claim)
-        note(offset.map { [$0] } ?? [], in: task)
-        if let offset, advancesCommon(task) { common.offset = max(common.offset, offset) }
+        if let offset = offset(of: name, in: claim) { note([offset], in: task) }
     }
 
     /// The task asks for the recorded steps with these offsets.
     mutating func note(_ offsets: [Int], in task: Int) {
-        var position = positions[task] ?? common
-        position.offset = offsets.reduce(position.offset, max)
-        positions[task] = position
+        let offset = offsets.reduce(positions[task]?.offset ?? .min, max)
+        positions[task, default: Position()].offset = offset
     }
 
     mutating func note(settled steps: [JobStep], in task: Int) {
-        if let end = steps.compactMap(\.endedOn).max() { positions[task]?.time = end }
-    }
-
-    /// Whether the handler's only task is about to replay a step behind unasked ones. They may be inside that step, or belong to
-    /// a task that has just been started, and should get time to ask.
-    mutating func shouldYield(before name: String, of claim: Replay.Claim, asked: Set<[UInt8]>, in task: Int) -> Bool {
-        note([], in: task)
-        guard advancesCommon(task), let end = offset(of: name, in: claim),
-            unasked(after: common, before: end, of: claim, asked: asked.contains) != nil
-        else { return false }
-        patience -= 1
-        return patience > 0
+        if let end = steps.compactMap(\.endedOn).max() { positions[task, default: Position()].time = end }
     }
 
     /// The first unasked step that the job's earlier runs may have recorded in place of the task's next one.
     func unasked(after task: Int, of claim: Replay.Claim, asked: ([UInt8]) -> Bool) -> String? {
-        unasked(after: positions[task] ?? common, before: claim.steps.count, of: claim, asked: asked)
-    }
-
-    private func unasked(after position: Position, before end: Int, of claim: Replay.Claim, asked: ([UInt8]) -> Bool) -> String? {
-        for (offset, name) in zip(-inCheckpoint.count..<0, inCheckpoint) where offset < end && !asked(Array(name.utf8)) {
+        let position = positions[task] ?? Position()
+        for (offset, name) in zip(-inCheckpoint.count..<0, inCheckpoint) where !asked(Array(name.utf8)) {
             // A result with an invalid name went into the checkpoint whenever it came.
             if offset > position.offset || !Replay.isRecordable(name) { return name }
         }
-        let start = max(0, position.offset + 1)
-        guard start < end else { return nil }
-        for offset in start..<end {
-            let step = claim.steps[offset]
+        for step in claim.steps.dropFirst(max(0, position.offset + 1)) {
             if step.isInternal || step.state == .withdrawn || step.state == .reopened || asked(Array(step.name.utf8)) { continue }
             if step.startedOn >= position.time ?? step.startedOn { return step.name }
         }
@@ -95,11 +69,7 @@ extension Replay {
         throw mismatch(
             "step '\(name)' is new, but the job has the later step '\(later)', so an earlier run may have caught its error "
                 + "without recording that; skip '\(name)' for this job with version, or cancel the job and restore it with "
-                + "--from-step '\(later)' or --afresh")
-    }
-
-    mutating func shouldYield(before step: String, from origin: Origin) -> Bool {
-        unrecorded?.shouldYield(before: step, of: claim, asked: names, in: origin.task) == true
+                + "\(ShellWord.option("--from-step", later)) or --afresh")
     }
 
     /// The run ends with an error that the handler has not chosen.

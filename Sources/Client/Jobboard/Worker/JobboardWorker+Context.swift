@@ -51,7 +51,6 @@ extension JobboardWorker {
 
         /// Calls a handler, and throws `Suspend` if the job must wait, even if the handler has caught that.
         func run(_ handler: Handler) async throws -> Verdict {
-            steps.withReplay { [task = steps.origin.task] in $0.unrecorded?.root = task }
             do {
                 let verdict = try await StepStore.handling.withValue(steps) { try await handler(self) }
                 guard steps.isUnwinding else { return verdict }

@@ -1,5 +1,6 @@
 import BoardRules
 import CommandSupport
+import Glibc
 import Jobboard
 import Primitives
 
@@ -13,19 +14,23 @@ extension ScriptRun {
 
     private var hasUnrecordedErrors: Bool { folder?.start == .unrecordedErrors }
 
-    /// Before the job's first hold, attempt or error, at which the cluster forgets what kind of job it is.
+    /// Before the job's first step, hold, attempt or error, at which the cluster forgets what kind of job it is.
     func markUnrecordedErrors(of job: Job) async throws {
-        guard hasUnrecordedErrors, job.stepList.offset(of: Job.unrecordedErrorsMark) == nil else { return }
+        guard hasUnrecordedErrors, job.stepList.offset(of: JobStep.unrecordedErrorsMark) == nil else { return }
         do {
-            try await record([NewStep(Job.unrecordedErrorsMark, .value(Array("true".utf8)))])
+            try await record([NewStep(JobStep.unrecordedErrorsMark, .value(Array("true".utf8)))])
         } catch let error as JobboardError where error.code == .tooLarge || error.code == .notClaimed {
             // A job that has no room for this step can't begin another. One that has ended may still take a late result.
         }
     }
 
-    func noteConcurrency() {
-        if hasUnrecordedErrors, Self.isInBackground { try? folder?.add(["background"], to: .concurrent) }
+    /// Commands in the foreground of one parent process run in turn, so they are one branch of the script.
+    func noteInBranch(_ names: [String]) throws(CommandFailure) {
+        guard hasUnrecordedErrors, !Self.isInBackground else { return }
+        try folder?.add(names.map(Self.inBranch), to: .sequential)
     }
+
+    private static func inBranch(_ name: String) -> String { "\(getppid()) \(name)" }
 
     /// Earlier runs could fail with such an error and try again, so it must not trash the job.
     func noteUnexpected(errorsOf steps: [JobStep]) {
@@ -54,12 +59,11 @@ extension ScriptRun {
         }
     }
 
-    /// Steps before one that the run has passed may be inside that, or on a path that the job has left. That doesn't hold once
-    /// there are steps in the background, which another branch may have passed.
+    /// Steps before one that this branch has passed may be inside that, or on a path that the job has left.
     private func firstUnasked(in job: Job, besides asked: [String], _ folder: RunFolder) -> String? {
         let (names, sequential) = (job.ownStepNames, folder.names(in: .sequential))
         let known = passed.union(asked.map { Array($0.utf8) })
-        let reached: Int = names.lastIndex { sequential.contains(Array($0.utf8)) } ?? -1
+        let reached: Int = names.lastIndex { sequential.contains(Array(Self.inBranch($0).utf8)) } ?? -1
         return names[(reached + 1)...].first { name in
             let state = job.stepList[named: name]?.state
             return !known.contains(Array(name.utf8)) && state != .withdrawn && state != .reopened
@@ -95,10 +99,8 @@ extension ScriptRun {
 }
 
 extension Job {
-    fileprivate static let unrecordedErrorsMark = "$retry#unrecorded-errors"
-
     var hasUnrecordedErrors: Bool {
-        errorRecording == .off && hasOwnSteps || stepList.offset(of: Self.unrecordedErrorsMark) != nil
+        errorRecording == .off && hasOwnSteps || stepList.offset(of: JobStep.unrecordedErrorsMark) != nil
     }
 }
 

@@ -54,7 +54,6 @@ struct ScriptRun {
     func begin(_ names: [String]) async throws -> Job {
         // A step that has begun may finish, with the steps inside it.
         if !isInStep { try folder?.requireNoEnding() }
-        noteConcurrency()
         folder?.clear(.unhandled)
         try requireUnused(names)
         return try await claimedJob()
@@ -219,7 +218,7 @@ struct ScriptRun {
 
     func pass(_ names: [String]) throws(CommandFailure) {
         guard let folder else { return }
-        if folder.start == .unrecordedErrors, !folder.has(.concurrent) { try folder.add(names, to: .sequential) }
+        try noteInBranch(names)
         try folder.add(names, to: .passed)
     }
 

@@ -31,6 +31,8 @@ struct CommandHandler: Sendable {
     func handle(_ claim: JobboardWorker.Context) async throws -> JobboardWorker.Verdict {
         let (folder, stop) = (RunFolder.random(for: claim.job), StopButton())
         defer { folder.remove() }
+        // The cluster doesn't see the steps in a checkpoint, so it would take the next one for the job's first.
+        if claim.job.stepList.isEmpty { try await markUnrecordedErrors(claim, folder) }
         let result: JobProcess.Result
         do {
             result = try await withGracefulShutdownHandler {
@@ -90,15 +92,19 @@ struct CommandHandler: Sendable {
         ScriptRun(client: client, board: claim.job.board, id: claim.job.id, who: claim.worker, fence: claim.fence, folder: folder)
     }
 
+    private func markUnrecordedErrors(_ claim: JobboardWorker.Context, _ folder: RunFolder) async throws {
+        do { try await scriptRun(claim, folder).markUnrecordedErrors(of: claim.job) } catch {
+            throw JobboardWorker.Suspend(delay: ScriptRun.postponement)
+        }
+    }
+
     /// What the command's steps and consumes have decided. A script that has to wait is not done, however it exits.
     private func verdict(
         notedIn folder: RunFolder, _ result: JobProcess.Result, _ claim: JobboardWorker.Context
     ) async throws -> JobboardWorker.Verdict? {
         if let reason = folder.lines(of: .trashed).first { throw JobboardWorker.Reject(reason) }
         if let reason = folder.reasonToHold(after: result) {
-            do { try await scriptRun(claim, folder).markUnrecordedErrors(of: claim.job) } catch {
-                throw JobboardWorker.Suspend(delay: ScriptRun.postponement)
-            }
+            try await markUnrecordedErrors(claim, folder)
             throw JobboardWorker.Suspend(holding: reason)
         }
         if let failure = folder.lines(of: .broken).first { return .abandon(failure: "a step command failed: \(failure)") }

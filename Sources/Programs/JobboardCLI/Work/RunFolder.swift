@@ -40,10 +40,8 @@ struct RunFolder: Sendable {
         case misused
         /// The same for the error of a step, in a job with unrecorded errors.
         case unexpected
-        /// In such a job: the steps that the run has passed before its first step in the background.
+        /// In such a job: the steps that the run has passed in the foreground, each after the id of its command's parent.
         case sequential
-        /// It has had a step in the background.
-        case concurrent
         /// Why the job has to be held.
         case held
         /// Why a step command has failed without an outcome.

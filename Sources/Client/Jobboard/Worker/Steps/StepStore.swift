@@ -125,7 +125,6 @@ final class StepStore: Sendable {
             throw JobboardError(
                 .invalidArgument, "step '\(name)' can't have options, since it is retried with the step around it")
         }
-        if withReplay({ $0.shouldYield(before: name, from: origin) }) { try await yieldToBranches() }
         try enter()
         defer { leave() }
         do {
