@@ -63,7 +63,6 @@ import WireFormat
         }
         let compact = try commands(#"["\" \\",12]"#).map { try key($0) }
         #expect(try commands("[ " + #""\" \\" ,"# + "\n\t12 ]").map { try key($0) } == compact)
-        #expect(commands(#"["\" \\",12]"#).map { IdempotencyKey("order-4711", for: $0, keepsSpaces: true) } == compact)
         for other in [#"["\"\\",12]"#, #"["\" \\",1 2]"#] {
             #expect(try zip(commands(other), compact).allSatisfy { try key($0) != $1 }, "\(other)")
         }

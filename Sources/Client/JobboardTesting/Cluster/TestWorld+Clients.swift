@@ -58,7 +58,7 @@ extension TestWorld {
         let hello = ClientHello(
             cluster: settings.cluster, node: UInt64(line.node + 1), leader: engine.leaderAddress, term: engine.ledTerm,
             members: engine.memberAddresses
-        ).knowingExchanges.knowingHints.knowingAttempts
+        ).knowingAttempts
         step(line.node, [.connectionOpened(line.number)])
         talk(line) { $0.connected(line.connection, now: $1) }
         plan(.greet(line, hello), after: 2 * Self.delay)

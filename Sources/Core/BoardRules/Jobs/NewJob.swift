@@ -6,7 +6,7 @@ public struct NewJob: Sendable, Equatable {
     private var origin = IDOrigin(isGenerated: false)
     /// The job's name, 1 to 255 bytes.
     public var name: String
-    /// JSON text of at most 1 MiB, or 256 KiB before format 4; empty for none.
+    /// JSON text of at most 1 MiB; empty for none.
     public var details: [UInt8]
     /// How urgent the job is.
     public var priority: JobPriority
@@ -155,7 +155,7 @@ extension NewJob {
         set { changeOptions { ($0.failureLimit, $0.isFailureLimitDefault) = (newValue.map { UInt32(clamping: $0) }, false) } }
     }
 
-    /// Says that `maxFailures` is a library's default, so it counts from the job's last new step. It is dropped before format 5.
+    /// Says that `maxFailures` is a library's default, so it counts from the job's last new step.
     public var isMaxFailuresDefault: Bool {
         get { options?.values.isFailureLimitDefault ?? false }
         set { changeOptions { $0.isFailureLimitDefault = newValue } }

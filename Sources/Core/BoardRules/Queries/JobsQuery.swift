@@ -10,8 +10,7 @@ public struct JobsQuery: Sendable, Equatable {
     public var cursor: Cursor?
     /// Lists the most recently posted job first, whatever its priority.
     public var isNewestFirst = false
-    /// Lists the complete jobs in the archive with their details and results, the most recently consumed first. Clusters that
-    /// don't have format 4 refuse this as `unsupported`.
+    /// Lists the complete jobs in the archive with their details and results, the most recently consumed first.
     public var isStored = false
     /// Only jobs whose id starts with these 32 bits.
     package var shortID: UInt32?

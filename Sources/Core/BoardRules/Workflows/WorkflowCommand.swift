@@ -128,7 +128,7 @@ public struct NewStep: Sendable, Equatable {
     public var name: String
     /// What the step is.
     public var action: Action
-    /// Is stored with the step, for a later run to recognise it by; 0 for nothing. It is dropped before format 5.
+    /// Is stored with the step, for a later run to recognise it by; 0 for nothing.
     public var digest: UInt64 = 0
     /// How long its function ran; 0 for unknown.
     package var runMilliseconds: UInt32 = 0

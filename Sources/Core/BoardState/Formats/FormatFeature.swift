@@ -50,8 +50,6 @@ package enum FormatFeature {
 
     /// Purges are listed until every member has erased them, and a bulk purge includes a job's earlier runs.
     case purgeLedger
-    /// Every node keeps room on its disk for a postponed snapshot.
-    case roomForBacklog
     /// The idempotency keys that libraries make up have a table apart from the users' own.
     case automaticKeys
     /// Steps have an order, events name them, and a consume reports the signals that it drops.
@@ -98,8 +96,8 @@ package enum FormatFeature {
             .three
         case .archive, .workflows:
             .four
-        case .purgeLedger, .roomForBacklog, .automaticKeys, .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren,
-            .stepsForHooks, .limitsSinceProgress, .droppedOutcomes, .rateRefunds:
+        case .purgeLedger, .automaticKeys, .stepOrder, .races, .cancelledRuns, .ranks, .sharedChildren, .stepsForHooks,
+            .limitsSinceProgress, .droppedOutcomes, .rateRefunds:
             .five
         case .movedResults, .fastChecksums, .detailsOnDisk, .attempts, .runningTime, .atMostOnce, .movedChildren:
             .six

@@ -89,7 +89,7 @@ extension Engine {
     var wantsSnapshot: Bool {
         let disks = Room.Disks(
             freeBytes: report.disk.freeBytes, areFollowersAmple: replica.areFollowersDisksAmple, snapshots: snapshotRoom,
-            keepRoomForBacklog: state.machine.format.has(.roomForBacklog), hasPeers: !replica.members.isOnlyVoter)
+            hasPeers: !replica.members.isOnlyVoter)
         return room.wantsSnapshot(snapshots.schedule, disks, now: turn.now.monotonic) { archive.isAnyMemberShort(archiveContext) }
     }
 
@@ -101,13 +101,10 @@ extension Engine {
             jobBytes: UInt64(state.machine.jobBytes), stateBytes: UInt64(state.machine.accountedBytes + state.history.bytes),
             newestBytes: schedule.newestBytes, backlogBytes: deferredSnapshotBytes,
             detailsBytes: min(UInt64(cached), logged),
-            releasableBytes: state.machine.format.has(.roomForBacklog)
-                ? schedule.releasableBytes + schedule.details.endedBytes : 0,
+            releasableBytes: schedule.releasableBytes + schedule.details.endedBytes,
             hasLargeDetails: state.machine.largeDetailsBytes >= settings.backlog.bytes, marginBytes: settings.backlog.freeBytes)
     }
 
     /// The size of the backlog that no snapshot has yet, at its largest.
-    var deferredSnapshotBytes: UInt64 {
-        state.machine.format.has(.roomForBacklog) && !replica.members.isOnlyVoter ? snapshots.schedule.deferredBytes : 0
-    }
+    var deferredSnapshotBytes: UInt64 { replica.members.isOnlyVoter ? 0 : snapshots.schedule.deferredBytes }
 }

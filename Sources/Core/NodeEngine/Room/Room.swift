@@ -11,8 +11,6 @@ struct Room: Sendable {
         var freeBytes: UInt64?
         var areFollowersAmple: Bool
         var snapshots: SnapshotRoom
-        /// Nodes of 0.4.0 would not keep room for a postponed snapshot.
-        var keepRoomForBacklog: Bool
         var hasPeers: Bool
 
         var areAmple: Bool { areFollowersAmple && snapshots.isAmple(freeBytes: freeBytes ?? .max) }
@@ -59,7 +57,6 @@ struct Room: Sendable {
             if schedule.wouldFreeDetails(areShort: areShort, now: now) { return true }
         }
         guard !disk.isShort else { return schedule.isDueForSpace(now: now) }
-        guard disks.keepRoomForBacklog else { return schedule.isDue(mayDefer: false) }
         if schedule.isBacklogDrained { return true }
         if schedule.wouldMakeRoom(now: now), let free = disks.freeBytes, disks.snapshots.fitsTwo(freeBytes: free),
             !disks.areAmple || isAnyArchiveShort()

@@ -1,6 +1,6 @@
 package import Primitives
 
-/// Which voters a node finds sick. A node of 0.4.0 finds none.
+/// Which voters a node finds sick.
 package struct HealthStatus: Sendable, Equatable {
     package struct SickNode: Sendable, Equatable {
         package var node: UInt64

@@ -15,16 +15,13 @@ extension IdempotencyKey {
     }
 
     /// The key of a request.
-    /// - Parameters:
-    ///   - text: what the caller calls the request.
-    ///   - keepsSpaces: white space in the request's JSON values counts, as it does for earlier versions.
+    /// - Parameter text: what the caller calls the request.
     /// - Returns: nil if there is a `refusal` of the text.
     ///
     /// The digests cover the encoding of the command, so a new command needs nothing here.
-    package convenience init?(_ text: String, for command: Command, keepsSpaces: Bool = false) {
+    package convenience init?(_ text: String, for command: Command) {
         guard Self.refusal(of: text) == nil else { return nil }
-        let normalized = command.withoutHints.normalized
-        let command = keepsSpaces ? normalized : normalized.compacted
+        let command = command.withoutHints.normalized.compacted
         let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: command)
         var content = ByteWriter()
         CommandCodec.append(call, to: &content)

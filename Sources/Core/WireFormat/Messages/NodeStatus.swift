@@ -103,9 +103,9 @@ package struct NodeStatus: Sendable, Equatable {
     package var finishedSince: JobTimestamp?
     package var archive = ArchiveStatus()
     package var health = HealthStatus()
-    /// The node's own, and those of which its peers' health reports tell. Nodes before 0.6.0 name none.
+    /// The node's own, and those of which its peers' health reports tell.
     package var brokenLinks: [BrokenLink] = []
-    /// Nil unless this node leads, has a memory limit, and is of 0.6.0 or later.
+    /// Nil unless this node leads and has a memory limit.
     package var memory: MemoryStatus?
     /// Nil until the node has had large details in format 6.
     package var backlog: BacklogStatus?

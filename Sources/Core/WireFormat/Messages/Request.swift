@@ -114,7 +114,7 @@ package enum Response: Sendable, Equatable {
     indirect case sessions(SessionsPage)
     indirect case entities(EntitiesPage)
     /// The session lives, may be silent for this long from now on, and owns the claims with these fences. `jobs` has one job
-    /// for each fence, except from a node of 0.1.0, which sends none.
+    /// for each fence.
     indirect case alive(session: UInt64, milliseconds: UInt32, fences: [UInt64], jobs: [ClaimedJob])
     indirect case history(HistoryPage)
     /// The newest operation first, and the position that the node had reached.

@@ -19,6 +19,6 @@ extension EngineLoop {
         ClientHello(
             cluster: turns.engine.settings.cluster, node: turns.engine.replica.id.rawValue, leader: turns.engine.leaderAddress,
             term: turns.engine.ledTerm, members: turns.engine.memberAddresses
-        ).naming(history).knowingExchanges.knowingHints.knowingAttempts
+        ).naming(history).knowingAttempts
     }
 }

@@ -82,7 +82,6 @@ struct LiveBackup {
         let (source, id) = (try client.pinned(to: address), UInt64.random(in: .min ... .max))
         let result: Result<BackupCopy.Copied, any Error>
         do {
-            let withArchive = withArchive && confirmed.formats.cluster >= DataFormat.four.rawValue
             try await source.backup(.start(id: id, covering: confirmed.applied, fromOldest: fromOldest, withArchive: withArchive))
             // Asked after the start, so its position is not before the backup's snapshot.
             let status = withArchive ? try await source.status() : confirmed

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
+import Jobboard
 import WireFormat
 
 /// `jobboard members list`.
