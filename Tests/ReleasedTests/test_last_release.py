@@ -35,6 +35,25 @@ OF_PAGES = [
 ]
 #: A file that starts with its name, the commands that use it, and what they print.
 EXAMPLE = r"```python\n(# (\w+\.py)\n[^`]*)```\s*```sh\n([^`]*)```\s*This prints `([^`]*)`"
+#: What Django's guide leaves to the reader, between its settings and its other examples.
+DJANGO_PROJECT = """
+import django.conf
+DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}}
+django.conf.settings.configure(INSTALLED_APPS=INSTALLED_APPS, TASKS=TASKS, DATABASES=DATABASES)
+django.setup()
+import jobboard.django
+from datetime import date
+from decimal import Decimal
+from types import SimpleNamespace
+from django.db import transaction
+
+Order = SimpleNamespace(objects=SimpleNamespace(create=lambda: SimpleNamespace(id=8)))
+def charge(order_id): print("charge", order_id)
+@jobboard.django.task
+def archive(order_id): print("archive", order_id)
+@jobboard.django.task
+def clean_up(days): ...
+"""
 
 
 @pytest.fixture(scope="module")
@@ -97,6 +116,20 @@ def test_the_taskflow_guide(tree, capfd):
     with running(sys.executable, "-c", text) as example:
         assert example.wait(TIMEOUT) == 0
     assert capfd.readouterr().out == "resize CLAIMED\n"
+
+
+def test_the_django_guide(tree, tmp_path, capfd):
+    pytest.importorskip("django")
+    settings, *examples = re.findall(r"```python\n(.*?)```", (tree / "Docs/Django.md").read_text(), re.DOTALL)
+    # The guide's invoice is a stub, but must return what its annotation says.
+    examples = [text.replace("-> Decimal: ...", "-> Decimal: return Decimal(1)") for text in examples]
+    work = "import shop; shop.ship.enqueue(9); shop.jobboard.Worker(shop.default_task_backend.app, until_idle=2).run()"
+    with Cluster(program()) as cluster:
+        settings = settings.replace("node1:7301,node2:7301,node3:7301", cluster.start().url())
+        (tmp_path / "shop.py").write_text("\n".join(["INSTALLED_APPS = []", settings, DJANGO_PROJECT, *examples]))
+        with running(sys.executable, "-c", work, folder=tmp_path) as project:
+            assert project.wait(TIMEOUT) == 0
+    assert sorted(capfd.readouterr().out.splitlines()) == ["archive 7", "archive 9", "charge 9"]
 
 
 def test_the_python_worker_without_a_library(tree, job_board):
