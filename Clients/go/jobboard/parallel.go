@@ -28,11 +28,14 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 	}
 	errs := make([]error, len(branches))
 	ended := make(chan int)
+	f := &s.run.flow
 	for i, branch := range branches {
-		call := func() error { return branch(context.WithValue(ctx, scopeKey{}, &scopes[i])) }
+		call := func() error {
+			f.locked(func() { f.core.Adopt(&scopes[i].own) })
+			return branch(context.WithValue(ctx, scopeKey{}, &scopes[i]))
+		}
 		go protect(call, func(err error) { errs[i] = err; ended <- i })
 	}
-	f := &s.run.flow
 	for left := len(branches) - 1; left >= 0; left-- {
 		i := <-ended
 		f.locked(func() {

@@ -2,6 +2,8 @@ package jobboard
 
 import (
 	"context"
+	"runtime"
+	"strings"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/handling"
@@ -72,6 +74,12 @@ func (s *scope) branch() *replay.Branch {
 		s.run.flow.core.Enter(&s.own)
 	}
 	return &s.own
+}
+
+// goroutineID reads the number in "goroutine 7 [running]:". Nothing else tells apart the goroutines that share a context.
+func goroutineID() string {
+	var head [40]byte
+	return strings.Fields(string(head[:runtime.Stack(head[:], false)]))[1]
 }
 
 // letOthersReplay gives the other branches time to ask for their recorded steps, until isDone says that it needn't.

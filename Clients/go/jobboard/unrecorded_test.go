@@ -187,3 +187,50 @@ func TestAStoredErrorsAttributesAreItsDetailsAndAnOddNameInACheckpointIsRead(t *
 	equal(t, len(must(worker.CheckListing(ctx, listing))), 0)
 	equal(t, strings.Fields(e.String()), []string{"5", "<nil>", `{"code":7}`})
 }
+
+func TestAnotherGoroutinesLaterStepDoesNotHideTheInvoice(t *testing.T) {
+	mail := func(ctx context.Context) error { return do(ctx, "mail", nothing) }
+	for _, place := range []string{"handler", "branch"} {
+		t.Run(place, func(t *testing.T) {
+			s := store(t, func(ctx context.Context) error { return errors.Join(invoice(ctx), mail(ctx)) })
+			beside := func(side branch) branch {
+				both := func(ctx context.Context) error {
+					mailed, ended := make(chan error), make(chan error)
+					go func() { ended <- errors.Join(<-mailed, side(ctx)) }()
+					mailed <- mail(ctx)
+					return <-ended
+				}
+				if place == "handler" {
+					return both
+				}
+				return func(ctx context.Context) error { return jobboard.Parallel(ctx, both) }
+			}
+			card := func(ctx context.Context) error { return s.step(ctx, "card", 0) }
+			contains(t, s.held(beside(card)), `"card"`, `"invoice"`)
+			s.finish(beside(func(ctx context.Context) error {
+				if must(jobboard.HasVersion(ctx, "card")) {
+					return card(ctx)
+				}
+				return invoice(ctx)
+			}))
+			equal(t, s.String(), "")
+		})
+	}
+}
+
+func TestParallelHandsOnWhatItsCallerAndItsBranchesHavePassed(t *testing.T) {
+	nested := func(name string) branch {
+		return func(ctx context.Context) error {
+			_, err := jobboard.Step(ctx, name, func(ctx context.Context) (any, error) { return nil, do(ctx, "in "+name, nothing) })
+			return err
+		}
+	}
+	s := store(t, func(ctx context.Context) error { return errors.Join(nested("a")(ctx), nested("b")(ctx)) })
+	ship := func(ctx context.Context) error { return s.step(ctx, "ship", 0) }
+	rest := func(ctx context.Context) error { return errors.Join(nested("b")(ctx), awaitAny(ctx, "go")) }
+	is(t, s.Signal(s.ctx, "go", nil), nil)
+	s.finish(func(ctx context.Context) error {
+		return errors.Join(nested("a")(ctx), jobboard.Parallel(ctx, rest), jobboard.Parallel(ctx, ship))
+	})
+	equal(t, s.String(), "ship")
+}

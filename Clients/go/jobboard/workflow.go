@@ -82,6 +82,9 @@ func (f *workflow) makeCore() {
 		claimed.Signals = append(claimed.Signals, replay.Signal{Name: signal.Name, Value: signal.Value})
 	}
 	f.core = replay.New(claimed)
+	if claimed.HasUnrecordedErrors {
+		f.core.Goroutine = goroutineID
+	}
 	f.core.EndsAt = f.endsAt
 	f.core.BranchGrace = f.branchGrace
 	if f.awaitsGoroutines = f.claim.loop.worker.expectsGoroutines(job.Name); f.awaitsGoroutines {

@@ -36,6 +36,9 @@ type Branch struct {
 	wokeAt time.Time
 	// passed is how far the branch has got among the steps of earlier runs, or its parent had when it began.
 	passed position
+	// If goroutines are told apart, passed counts only for the owner, and the others have their own positions.
+	owner  string
+	others map[string]*position
 }
 
 // forkPlace is a branch of one call of Parallel.
@@ -118,6 +121,8 @@ type Branches struct {
 	// delayed counts the branches that the library holds up, and that are about to go on.
 	delayed       int
 	hasGoroutines bool
+	// Goroutine names the calling goroutine. The caller sets it for a job with unrecorded errors.
+	Goroutine func() string
 	// LastSeen is when a branch last asked for something or ended some work. The caller keeps it up to date.
 	LastSeen time.Time
 	// EndsAt is when the run reaches its time limit, if it has one. The caller sets it.
@@ -148,6 +153,31 @@ func (bs *Branches) Enter(b *Branch) {
 	}
 }
 
+// Adopt gives what a branch of Parallel has inherited to the calling goroutine.
+func (bs *Branches) Adopt(b *Branch) {
+	if bs.Goroutine != nil {
+		b.owner = bs.Goroutine()
+	}
+}
+
+// positionOf returns how far the calling goroutine has got. Nothing shows when the user's own began, so they begin at the start.
+func (bs *Branches) positionOf(b *Branch) *position {
+	if bs.Goroutine == nil || b.isInStep {
+		return &b.passed
+	}
+	id := bs.Goroutine()
+	if id == b.owner {
+		return &b.passed
+	}
+	if b.others == nil {
+		b.others = map[string]*position{}
+	}
+	if b.others[id] == nil {
+		b.others[id] = &position{}
+	}
+	return b.others[id]
+}
+
 // TimeLeft returns what is left of a limit on the code between steps.
 func (bs *Branches) TimeLeft(limit time.Duration, now time.Time) time.Duration {
 	if len(bs.open) > 0 || len(bs.blocked) > 0 || bs.delayed > 0 {
@@ -165,11 +195,12 @@ func (bs *Branches) Fork(parent *Branch, count int) []Branch {
 	}
 	bs.calls++
 	anchor := parent.next("")
+	passed := *bs.positionOf(parent)
 	branches := make([]Branch, count)
 	for i := range branches {
 		branches[i] = Branch{
 			isInStep: parent.isInStep, fork: fork, anchor: memberName(anchor, i), isPositional: true, blocked: 1,
-			passed: parent.passed, wokeAt: parent.wokeAt, path: append(slices.Clip(parent.path), forkPlace{bs.calls, i}),
+			passed: passed, wokeAt: parent.wokeAt, path: append(slices.Clip(parent.path), forkPlace{bs.calls, i}),
 		}
 		bs.block(&branches[i], -1)
 	}
@@ -181,7 +212,8 @@ func (bs *Branches) Fork(parent *Branch, count int) []Branch {
 func (bs *Branches) Join(parent, b *Branch, isLast bool, now time.Time) {
 	bs.noteWork(b, b.wokeAt, now)
 	bs.block(b, 1)
-	parent.passed = parent.passed.later(b.passed)
+	passed := bs.positionOf(parent)
+	*passed = passed.later(b.passed)
 	if isLast {
 		bs.block(parent, -1)
 	}

@@ -176,10 +176,10 @@ func (j *journal) isReplayed() bool {
 }
 
 // advance notes that a branch has asked for a step. A version may have been recorded long after the steps that follow it.
-func (j *journal) advance(b *Branch, name string) {
+func (j *journal) advance(passed *position, name string) {
 	if place, isEarlier := j.places[name]; isEarlier && !IsInternal(name) {
 		step := j.steps[name]
-		b.passed = b.passed.later(position{place, step.Order, step.EndedOn})
+		*passed = passed.later(position{place, step.Order, step.EndedOn})
 	}
 }
 

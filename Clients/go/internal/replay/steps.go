@@ -110,8 +110,8 @@ func (c *Core) ReplayStep(b *Branch, name string, isInStep bool) Step {
 
 // advance notes that a branch has asked for a step, unless that may have been another goroutine with the same branch.
 func (c *Core) advance(b *Branch, name string) {
-	if !c.hasGoroutines || !b.isHandler() {
-		c.journal.advance(b, name)
+	if c.Goroutine != nil || !c.hasGoroutines || !b.isHandler() {
+		c.journal.advance(c.positionOf(b), name)
 	}
 }
 
@@ -122,7 +122,7 @@ func (c *Core) RunStep(b *Branch, name string, now time.Time) Branch {
 	if !IsInternal(name) {
 		c.warnOfNewerCode()
 	}
-	return Branch{isInStep: true, passed: b.passed}
+	return Branch{isInStep: true, passed: *c.positionOf(b)}
 }
 
 // Recorded takes a [Result] that the cluster has accepted, and returns the step that later runs will get.

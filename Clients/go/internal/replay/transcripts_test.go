@@ -103,6 +103,8 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 			r.branches = r.core.Fork(&r.handler, len(r.names))
 		}
 		r.current = &r.branches[slices.Index(r.names, name)]
+	case "goroutine":
+		r.core.Goroutine = func() string { return name }
 	case "step":
 		return nil, r.step(name, func() { r.note("run", name) })
 	case "returned":

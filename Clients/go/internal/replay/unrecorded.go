@@ -35,7 +35,8 @@ func (c *Core) checkNew(b *Branch, name string) error {
 		return nil
 	}
 	j := c.journal
-	index := slices.IndexFunc(j.earlier, func(each string) bool { return j.isUnaskedAhead(b, each) })
+	passed := *c.positionOf(b)
+	index := slices.IndexFunc(j.earlier, func(each string) bool { return j.isUnaskedAhead(passed, each) })
 	if index < 0 {
 		return nil
 	}
@@ -45,14 +46,14 @@ func (c *Core) checkNew(b *Branch, name string) error {
 	return refuse(Changed, text, name, j.earlier[index])
 }
 
-func (j *journal) isUnaskedAhead(b *Branch, name string) bool {
+func (j *journal) isUnaskedAhead(passed position, name string) bool {
 	step, isRecorded := j.steps[name]
 	if !isRecorded || j.used[name] || IsInternal(name) || step.State == "withdrawn" {
 		return false
 	}
 	// A step in the checkpoint has no place.
 	place := j.places[name]
-	return place == 0 || !b.passed.follows(step, place)
+	return place == 0 || !passed.follows(step, place)
 }
 
 // CheckFailure is for a run that ends with an error. Its code may expect a step's original error, which it no longer gets.
@@ -106,18 +107,6 @@ func (c *Core) matchConcurrent(s *series, r *Request) error {
 	}
 	r.match = steps[0]
 	return nil
-}
-
-// noticeGoroutines takes a request before its series does. If the handler gets a wait that a goroutine has recorded, the steps
-// that it has passed may be another goroutine's, and say nothing of which ones came later.
-func (c *Core) noticeGoroutines(s *series, r *Request) {
-	if !c.claim.HasUnrecordedErrors || !r.branch.isHandler() {
-		return
-	}
-	if index, found, _ := s.best(r); found != unlike && c.anchorsOf(s, r.name)[s.unused[index].Digest] != "" {
-		c.hasGoroutines = true
-		r.branch.passed = position{}
-	}
 }
 
 // isOpenAt reports whether the wait had not ended when the other began.

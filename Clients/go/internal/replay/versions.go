@@ -10,20 +10,20 @@ import (
 // IsSureOfVersion is false while the steps that seem to lie ahead of the branch may be other branches'. The caller should
 // give those time to ask for their steps.
 func (c *Core) IsSureOfVersion(b *Branch, name string) bool {
-	return c.journal.steps[name].isSettled() || !c.journal.hasStepsAhead(b)
+	return c.journal.steps[name].isSettled() || !c.journal.hasStepsAhead(*c.positionOf(b))
 }
 
 // Version returns a version's step if this run has had it before. Otherwise the caller takes that step like any other, with
 // a function that returns isNew.
 func (c *Core) Version(b *Branch, name string) (step Step, isKnown, isNew bool) {
 	step, isKnown = c.journal.steps[name]
-	return step, isKnown && c.journal.used[name], !c.journal.hasStepsAhead(b)
+	return step, isKnown && c.journal.used[name], !c.journal.hasStepsAhead(*c.positionOf(b))
 }
 
 // hasStepsAhead reports whether the job has work that this run has not asked for, and that may lie ahead of the branch.
 // Two kinds of step are never asked for again: a result from inside another step, and the pause after an unrecorded error of a
 // step that has since succeeded. Such a pause has the digest of that step's name.
-func (j *journal) hasStepsAhead(b *Branch) bool {
+func (j *journal) hasStepsAhead(passed position) bool {
 	// A failed attempt stands for its step, until that is recorded.
 	var attempts []string
 	for owner, names := range j.attempts {
@@ -48,7 +48,7 @@ func (j *journal) hasStepsAhead(b *Branch) bool {
 		place := j.places[name]
 		isAttempt := slices.Contains(attempts, name)
 		isResult := step.Kind == "value" && step.State != "reopened"
-		wasInside := (isResult || isAttempt) && 0 < place && place < lastResult && b.passed.follows(step, place)
+		wasInside := (isResult || isAttempt) && 0 < place && place < lastResult && passed.follows(step, place)
 		wasPause := step.Kind == "sleep" && place < results[step.Digest]
 		return !j.used[name] && (isAttempt || !IsInternal(name)) && !wasInside && !wasPause
 	})

@@ -94,7 +94,6 @@ func (c *Core) Begin(r *Request) (*Wait, error) {
 	if err := c.checkWait(s, r); err != nil {
 		return nil, err
 	}
-	c.noticeGoroutines(s, r)
 	name, isAmbiguous := s.take(r)
 	c.journal.dropFromSeries(r.name)
 	if isAmbiguous {
