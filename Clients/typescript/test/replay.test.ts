@@ -142,8 +142,8 @@ class Player {
     } else {
       assert.equal(verb, "branch");
       // Branches that begin together make their first requests before any of them gets an outcome.
-      this.#fork ??= replay.turns.reached;
-      if (journal.lacksErrors) replay.turns.reached = this.#fork;
+      this.#fork ??= replay.turns.position;
+      if (journal.lacksErrors) Object.assign(replay.turns, { position: this.#fork, reached: this.#fork });
     }
   }
 

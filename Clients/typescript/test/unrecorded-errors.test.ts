@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import process from "node:process";
 import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { type JobboardError, type JobHandle, Reject, type Run, type StandardSchema } from "jobboard";
@@ -48,7 +49,7 @@ test("the card isn't charged after the invoice, in any later run, until a versio
   const job = await begun("invoice");
   deploy(pay);
   for (const _ of [1, 2])
-    await held(job, /"card" is new, .* gone on to "invoice".*run\.version.*--from-step "invoice" or --afresh/);
+    await held(job, /"card" is new, .* gone on to "invoice".*run\.version.*--from-step invoice or --afresh/);
   assert.deepEqual(Object.keys(await stepsOf(job)), ["invoice", MARK]);
   deploy(async (run) => {
     await ((await run.version("card")) ? pay(run) : step(run, "invoice"));
@@ -92,6 +93,43 @@ test("another branch's later step doesn't hide the invoice", async () => {
   deploy((run) => Promise.all([step(run, "mail"), pay(run)]));
   await held(job, /gone on to "invoice"/);
   assert.deepEqual(effects, []);
+});
+
+const DELAYS = {
+  "a timer": () => pause(50),
+  "a tick": () => new Promise((resolve) => process.nextTick(resolve)),
+  "a promise": () => Promise.resolve(),
+};
+for (const [what, delay] of Object.entries(DELAYS)) {
+  for (const place of ["steps", "checkpoint"]) {
+    test(`a branch that awaits ${what} doesn't pass the invoice in the ${place} with another branch`, async () => {
+      const { app, effects, step, deploy, begun, run, held, pay } = shop();
+      const job = await (place === "steps" ? begun("invoice", "mail") : app.post("order"));
+      if (place === "checkpoint") await leftWith(job, { $steps: { invoice: 1, mail: 2 } });
+      await job.signal("paid", 1);
+      const beside = (side: (run: Run) => unknown) => (run: Run) =>
+        Promise.all([delay().then(() => side(run)), step(run, "mail").then(() => run.waitFor("paid"))]);
+      deploy(beside(pay));
+      await held(job, /"card" is new, .* gone on to "invoice"/);
+      deploy(beside(async (run) => ((await run.version("card")) ? pay(run) : step(run, "invoice"))));
+      assert.deepEqual([(await run(job)).state, effects], ["COMPLETE", []]);
+    });
+  }
+}
+
+test("a branch keeps what it has passed through new steps, versions and waits", async () => {
+  const { effects, step, deploy, begun, run } = shop();
+  const job = await begun("inner", "outer", "left", "right");
+  await job.signal("paid", 1);
+  deploy(async (run) => {
+    await step(run, "outer");
+    await Promise.all([step(run, "left"), step(run, "right")]);
+    await step(run, "pack");
+    if (await run.version("tax")) await step(run, "tax");
+    await run.waitFor("paid");
+    await Promise.all([step(run, "ship"), run.sleep("nap", 0).then(() => step(run, "mail"))]);
+  });
+  assert.deepEqual([(await run(job)).state, effects], ["COMPLETE", ["pack", "tax", "ship", "mail"]]);
 });
 
 test("a slow branch, an inner step and a loop's pause hold nothing", async () => {

@@ -50,7 +50,7 @@ export class Workflow {
   constructor(host: Host) {
     this.#host = host;
     this.replay = new Replay(host.claimed);
-    this.#turns = new Turns(this.replay.turns, () => this.consider());
+    this.#turns = new Turns(this.replay.turns, this.replay.journal.lacksErrors, () => this.consider());
     this.#idling = new Idling(host, this.#turns, (hasWaited) => this.#onIdle(hasWaited));
     this.#recorder = new Recorder(host, this.replay.journal, () => {
       this.parking.review();
@@ -79,7 +79,7 @@ export class Workflow {
       outer?.giveUp(error);
       return this.hold(error.message);
     };
-    return handled(outcome.catch(intercept));
+    return handled(this.#turns.carry(outcome).catch(intercept));
   }
 
   /** The branch goes no further, and the job is held once the open steps have ended. */
@@ -301,7 +301,7 @@ export class Workflow {
   #single(name: string, member: () => Member): Plan | Promise<Plan> {
     const { planner } = this.replay;
     const ask = (hasYielded: boolean) => this.#beginWait(() => planner.single(name, member(), this.#facts, hasYielded));
-    return ask(false) ?? this.#turns.take({ order: -Infinity }).then(() => ask(true) as Plan);
+    return ask(false) ?? this.#turns.carry(this.#turns.take({ order: -Infinity })).then(() => ask(true) as Plan);
   }
 
   #checked(checks: Promise<unknown>[]): Promise<unknown> {

@@ -82,8 +82,7 @@ export class Replay {
     const step = this.journal.take(storedStep(this.#job, name) ? name : checkedStepName(name), "value");
     if (step) {
       const order = step.order ?? this.journal.estimates.turnOf([name], this.turns.reached);
-      if (!order) this.#unasked.pass([name]);
-      return { kind: "replay", step, turn: order ? { order, isReplay: true } : undefined };
+      return { kind: "replay", step, turn: this.#unasked.turnOf([name], order, true) };
     }
     this.journal.reserve(name);
     const { position } = this.#unasked;
@@ -218,10 +217,9 @@ export class Replay {
     const steps = names.map((name) => this.journal.recorded(name));
     const known = steps.reduce((last, step) => Math.max(last, step.order ?? 0), 0);
     const order = known || this.journal.estimates.turnOf(names, this.turns.reached);
-    if (!order) this.#unasked.pass(names);
     const isReplay = names.every((name) => this.journal.claimed(name));
     const isIncomplete = steps.some((step) => step.referenced) && !steps.some((step) => step.state === "failed");
-    return { turn: order ? { order, isReplay } : undefined, isIncomplete };
+    return { turn: this.#unasked.turnOf(names, order, isReplay), isIncomplete };
   }
 
   /** The steps of a wait whose turn has come, or a race's winner. It throws for a timeout or a failed child. */

@@ -3,6 +3,8 @@ export interface Turn {
   readonly order: number;
   /** The step came with the claim. A new one doesn't show how far earlier runs had got. */
   readonly isReplay?: boolean;
+  /** It takes its branch past an unasked step of a job with unrecorded errors, so no other branch may go on beside it. */
+  readonly isAlone?: boolean;
 }
 
 /**
@@ -14,6 +16,8 @@ export class TurnQueue {
   reached = -Infinity;
   /** Likewise, of any recorded step. */
   latest = -Infinity;
+  /** Like `reached`, but for the branch that is going on. The shell resets it when another may be. */
+  position = -Infinity;
   /** The outcomes that need a request first. Nothing may overtake them. */
   holds = 0;
   /** The next is last. */
@@ -21,6 +25,10 @@ export class TurnQueue {
 
   get isEmpty(): boolean {
     return this.#queue.length === 0;
+  }
+
+  get isNextAlone(): boolean {
+    return this.#queue.at(-1)?.turn.isAlone === true;
   }
 
   add(turn: Turn, resume: () => void): void {
@@ -37,7 +45,10 @@ export class TurnQueue {
   /** What resumes the branch whose turn it is. To be called only while the handler is idle. */
   next(): (() => void) | undefined {
     const next = this.holds === 0 ? this.#queue.pop() : undefined;
-    if (next?.turn.isReplay) this.reached = Math.max(this.reached, next.turn.order);
+    if (next?.turn.isReplay) {
+      this.reached = Math.max(this.reached, next.turn.order);
+      this.position = Math.max(this.position, next.turn.order);
+    }
     if (next && next.turn.order < Infinity) this.latest = Math.max(this.latest, next.turn.order);
     return next?.resume;
   }

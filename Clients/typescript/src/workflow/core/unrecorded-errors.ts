@@ -6,7 +6,7 @@ import { storedNames } from "./checkpoint.js";
 import { ERRORS_MARK, lacksErrors, type ReplayedJob } from "./claimed-job.js";
 import type { Journal } from "./journal.js";
 import { isInternal, type NewStep, newStep } from "./steps.js";
-import type { TurnQueue } from "./turn-queue.js";
+import type { Turn, TurnQueue } from "./turn-queue.js";
 
 /** The step that such a job needs with its first hold, attempt or error, at which the cluster forgets how it began. */
 export function missingMark(job: ReplayedJob): NewStep[] {
@@ -29,8 +29,6 @@ export class UnaskedSteps {
   readonly #orders = new Map<string, number>();
   /** Those that the handler may still ask for. The latest is last. */
   readonly #names: string[];
-  /** The order of the latest step that was replayed without a turn. */
-  #passed = -Infinity;
 
   constructor(job: ReplayedJob, journal: Journal, turns: TurnQueue) {
     this.#journal = journal;
@@ -50,12 +48,23 @@ export class UnaskedSteps {
 
   /** How far the branch that asks now has come. Earlier steps were inside another, or followed an error that is over. */
   get position(): number {
-    return Math.max(this.#passed, this.#turns.reached);
+    return this.#turns.position;
   }
 
-  /** These steps are replayed without a turn. */
-  pass(names: readonly string[]): void {
-    for (const name of names) this.#passed = Math.max(this.#passed, this.#orderOf(name));
+  /** The turn of settled steps. Without an `order`, they need one only to take their branch past an unasked step. */
+  turnOf(names: readonly string[], order: number | undefined, isReplay: boolean): Turn | undefined {
+    const last = order || names.reduce((last, name) => Math.max(last, this.#orderOf(name)), -Infinity);
+    const isAlone = isReplay && this.#existBetween(this.position, last);
+    return order || isAlone ? { order: last, isReplay, isAlone } : undefined;
+  }
+
+  #existBetween(position: number, order: number): boolean {
+    const names = this.#names;
+    for (let index = 0; index < names.length && this.#orderOf(names[index] as string) <= order; ) {
+      if (!this.#isUnasked(names[index] as string)) names.splice(index, 1);
+      else if (this.#orderOf(names[index++] as string) > position) return true;
+    }
+    return false;
   }
 
   existAfter(position: number): boolean {

@@ -21,7 +21,7 @@ export function* hasPassed(job: ReplayedJob, journal: Journal, turns: TurnQueue)
   );
   const orderOf = ({ name, order }: WireStep) => order ?? journal.estimates.orderOf(name) ?? Infinity;
   const results = steps.filter(({ name, kind }) => kind === "value" && journal.isUsed(name));
-  const passed = Math.min(turns.reached, Math.max(...results.map(orderOf)));
+  const passed = Math.min(journal.lacksErrors ? turns.position : turns.reached, Math.max(...results.map(orderOf)));
   const later = [
     ...steps
       .filter((step) => (step.kind !== "value" && !step.attempt_of) || orderOf(step) >= passed)
