@@ -83,7 +83,7 @@ def test_a_wrong_import_is_found(tmp_path, module, text, problem):
 
 def test_the_replay_core_has_no_thread_clock_log_or_input():
     allowed = {"__future__", "collections", "contextlib", "dataclasses", "datetime", "functools", "itertools", "math", "re"}
-    allowed |= {"shlex", "traceback", "typing", "jobboard"}
+    allowed |= {"traceback", "typing", "jobboard"}
     for path in (Path(jobboard.__file__).parent / "_replay").glob("*.py"):
         nodes = list(ast.walk(ast.parse(path.read_text(encoding="utf-8"))))
         names = {node.module for node in nodes if isinstance(node, ast.ImportFrom)}

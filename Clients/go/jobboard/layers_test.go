@@ -14,7 +14,7 @@ import (
 
 // layers has the module's folders from the bottom up. A folder may import only those of lower layers.
 var layers = [][]string{
-	{"expect", "handling", "history", "jsontext", "node", "pace", "testmode", "wire"},
+	{"expect", "handling", "history", "jsontext", "node", "pace", "shell", "testmode", "wire"},
 	{"replay"},
 	{"transport", "worker"},
 	{"jobboard"},
@@ -72,7 +72,7 @@ func TestTheCoresHaveNoClockGoroutineLockOrRandomness(t *testing.T) {
 	const common = `cmp|fmt|slices|strings|time|encoding/json|.*/(jsontext|wire)`
 	allowed := map[string]string{
 		"pace":   `slices|time`,
-		"replay": common + `|crypto/sha256|encoding/hex|maps|math|strconv|unicode|unicode/utf8`,
+		"replay": common + `|crypto/sha256|encoding/hex|maps|math|strconv|unicode|unicode/utf8|.*/shell`,
 		// The context is only for the error of a time limit.
 		"worker": common + `|context|errors|log/slog|.*/(pace|replay)`,
 	}

@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/shell"
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
@@ -217,12 +217,8 @@ func (f *workflow) record(ctx context.Context, name string, outcome stepOutcome,
 
 // restoreCommand is needed since a plain restore keeps the step, so that its work is not repeated by accident.
 func restoreCommand(job *JobInfo, step string) string {
-	quoted := "'" + strings.ReplaceAll(step, "'", `'\''`) + "'"
-	board := " " + job.Board
-	if strings.HasPrefix(job.Board, "-") {
-		board = "=" + job.Board
-	}
-	return fmt.Sprintf("jobboard restore %s --board%s --from-step=%s", job.UUID, board, quoted)
+	board := shell.Option("--board", job.Board)
+	return fmt.Sprintf("jobboard restore %s %s %s", job.UUID, board, shell.Option("--from-step", step))
 }
 
 // awaitSteps lets no further step start, and waits for the open ones, which the next run would do a second time.

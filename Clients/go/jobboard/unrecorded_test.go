@@ -95,7 +95,7 @@ func TestAJobWithUnrecordedErrorsGoesOnAfterItsLastStep(t *testing.T) {
 }
 
 func TestTheCardIsNotChargedAfterTheInvoiceAndEachWayOnWorks(t *testing.T) {
-	for way, want := range map[string]string{"HasVersion": "", `--from-step "invoice"`: "card", "--afresh": "card"} {
+	for way, want := range map[string]string{"HasVersion": "", "--from-step invoice": "card", "--afresh": "card"} {
 		t.Run(way, func(t *testing.T) {
 			s := store(t, invoice)
 			pay := func(ctx context.Context) error {

@@ -3,6 +3,8 @@ package replay
 import (
 	"fmt"
 	"slices"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/shell"
 )
 
 // A job has unrecorded errors if a worker began it that gave the errors of steps to the handler without recording them. Its
@@ -41,9 +43,8 @@ func (c *Core) checkNew(b *Branch, name string) error {
 		return nil
 	}
 	const text = "the step %q would begin although the job has the later step %q, so an earlier run may have caught its error " +
-		"without recording it; skip it for this job with HasVersion, or cancel the job and restore it with --from-step %[2]q " +
-		"or --afresh"
-	return refuse(Changed, text, name, j.earlier[index])
+		"without recording it; skip it for this job with HasVersion, or cancel the job and restore it with %s or --afresh"
+	return refuse(Changed, text, name, j.earlier[index], shell.Option("--from-step", j.earlier[index]))
 }
 
 func (j *journal) isUnaskedAhead(passed position, name string) bool {
@@ -102,8 +103,8 @@ func (c *Core) matchConcurrent(s *series, r *Request) error {
 	}
 	if hasRival(steps) {
 		const text = "the job has concurrent waits with the name %q, and nothing tells them apart; give each its own name, " +
-			"and then cancel the job and restore it with --from-step %q or --afresh"
-		return refuse(Ambiguous, text, r.name, steps[0].Name)
+			"and then cancel the job and restore it with %s or --afresh"
+		return refuse(Ambiguous, text, r.name, shell.Option("--from-step", steps[0].Name))
 	}
 	r.match = steps[0]
 	return nil

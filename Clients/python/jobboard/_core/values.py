@@ -6,6 +6,7 @@ import json
 import math
 import os
 import re
+import shlex
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta, timezone, tzinfo
 from decimal import Decimal
@@ -27,6 +28,8 @@ Time = datetime | str
 JSON_BYTES = 1 << 20
 CHECKPOINT_BYTES = 64 << 10
 FAILURE_BYTES = 16 << 10
+#: The invisible characters that `str.isprintable` accepts: fillers, joiners and variation selectors.
+_IGNORABLE = re.compile(r"[\u034f\u115f\u1160\u17b4\u17b5\u180b-\u180f\u3164\ufe00-\ufe0f\uffa0\U000e0100-\U000e01ef]")
 _BOARD = re.compile(r"[A-Za-z0-9._-]{1,128}")
 _UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _decoder = json.JSONDecoder()
@@ -182,3 +185,16 @@ def failure_text(text: str | None) -> str | None:
         half = FAILURE_BYTES // 2 - 8
         data = data[:half] + b"\n[...]\n" + data[-half:]
     return data.decode(errors="ignore")
+
+
+def shell_option(name: str, value: str) -> str:
+    """An option of `jobboard` with its value, as visible text from which any POSIX shell reads the same bytes.
+
+    The value must not end with a line feed, which no name does.
+    """
+    option = name + ("=" if value.startswith("-") else " ")
+    if value.isprintable() and not _IGNORABLE.search(value):
+        return option + shlex.quote(value)
+    # Not all shells know $'…'.
+    text = "".join(chr(byte) if bytes([byte]).isalnum() else f"\\{byte:03o}" for byte in value.encode(errors="surrogatepass"))
+    return f"{option}\"$(printf '{text}')\""

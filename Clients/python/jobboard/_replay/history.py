@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import math
 import re
-import shlex
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -168,9 +167,8 @@ class History:
 
     def restore_command(self, name: str) -> str:
         """The command that repeats this step and all later ones."""
-        option = shlex.quote(f"--from-step={name}") if name.startswith("-") else f"--from-step {shlex.quote(name)}"
-        joint = "=" if self.job.board.startswith("-") else " "
-        return f"jobboard restore {self.job.uuid} --board{joint}{self.job.board} {option}"
+        board, step = values.shell_option("--board", self.job.board), values.shell_option("--from-step", name)
+        return f"jobboard restore {self.job.uuid} {board} {step}"
 
     def note_result(self, new: NewStep, state: str) -> None:
         """The cluster has recorded this result. As there, the first one of a name stays."""

@@ -167,7 +167,7 @@ class Routes:
             if settings is None or settings.keep_trashed_for is None:
                 board.configure(keep_trashed_for=_BRIEF)
         except (Forbidden, ReadOnly):
-            command = f"jobboard board set --board {address.board} --keep-trashed-for 1m"
+            command = f"jobboard board set {values.shell_option('--board', address.board)} --keep-trashed-for 1m"
             log.warning("expired control messages and events stay in the trash unless an admin runs '%s'", command)
         self._checked.add(key)
 

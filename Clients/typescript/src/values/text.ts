@@ -6,6 +6,7 @@ const FAILURE_BYTES = 16 << 10;
 const BOARD = /^(?!\.\.?$)[A-Za-z0-9._-]{1,128}$/;
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const UNFIT = /[\p{Cc}\p{Cs}]/u;
+const HIDDEN = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/u;
 
 export const byteLength = (text: string): number => Buffer.byteLength(text);
 
@@ -18,6 +19,19 @@ export function cut(text: string, bytes: number): string {
 export function shown(value: unknown): string {
   const text = typeof value === "string" ? JSON.stringify(value) : inspect(value, { depth: 0 }).replace(/\s+/g, " ");
   return withoutTokens(text).slice(0, 100);
+}
+
+/**
+ * An option of `jobboard` with its value, as visible text from which any POSIX shell reads the same bytes.
+ * The value must not end with a line feed, which no name does.
+ */
+export function shellOption(name: string, value: string): string {
+  const option = name + (value.startsWith("-") ? "=" : " ");
+  if (/^[\w./-]+$/.test(value)) return option + value;
+  if (!HIDDEN.test(value)) return `${option}'${value.replaceAll("'", "'\\''")}'`;
+  // Not all shells know $'…'.
+  const octal = (text: string) => Array.from(Buffer.from(text), (byte) => `\\${byte.toString(8).padStart(3, "0")}`).join("");
+  return `${option}"$(printf '${value.replace(/[^\w./]+/g, octal)}')"`;
 }
 
 export function withoutTokens(text: string): string {

@@ -2,7 +2,7 @@
 
 import { final, isError, JobboardError, jobFailed } from "../../values/error.js";
 import { encode, parseJson } from "../../values/json.js";
-import { checkedName, cut, failureText, messageOf, shown } from "../../values/text.js";
+import { checkedName, cut, failureText, messageOf, shellOption, shown } from "../../values/text.js";
 import type { ReplayedJob } from "./claimed-job.js";
 import type { RecordedStep } from "./steps.js";
 
@@ -73,8 +73,7 @@ export function childFailed(failed: readonly RecordedStep[]): JobboardError {
 
 /** A plain restore or retry doesn't repeat a step that has run. */
 function remedy(step: string, { uuid, board }: ReplayedJob): string {
-  const word = /^\w[\w.:-]*$/.test(step) ? ` ${step}` : `='${step.replaceAll("'", "'\\''")}'`;
-  return `to repeat it, run: jobboard restore ${uuid} --board${board.startsWith("-") ? "=" : " "}${board} --from-step${word}`;
+  return `to repeat it, run: jobboard restore ${uuid} ${shellOption("--board", board)} ${shellOption("--from-step", step)}`;
 }
 
 function detailsOf(error: unknown, room: number): { details?: unknown } {

@@ -1,7 +1,7 @@
 // Workers up to 0.6.0 could give a step's error to the handler without recording it. Such a job may have the step "invoice" but
 // not the step "card", whose error led there. Its next run asks for "card" again, which must not be charged then.
 
-import { shown } from "../../values/text.js";
+import { shellOption, shown } from "../../values/text.js";
 import { storedNames } from "./checkpoint.js";
 import { ERRORS_MARK, lacksErrors, type ReplayedJob } from "./claimed-job.js";
 import type { Journal } from "./journal.js";
@@ -15,7 +15,7 @@ export function missingMark(job: ReplayedJob): NewStep[] {
 }
 
 export const restoreAdvice = (step: string): string =>
-  `cancel the job and restore it with --from-step ${shown(step)} or --afresh`;
+  `cancel the job and restore it with ${shellOption("--from-step", step)} or --afresh`;
 
 export function uncaught(step: string, problem: string): string {
   const history = `the job began before errors were recorded, and its code may expect the original error of ${shown(step)}`;
