@@ -193,11 +193,12 @@ func TestAnotherGoroutinesLaterStepDoesNotHideTheInvoice(t *testing.T) {
 	for _, place := range []string{"handler", "branch"} {
 		t.Run(place, func(t *testing.T) {
 			s := store(t, func(ctx context.Context) error { return errors.Join(invoice(ctx), mail(ctx)) })
+			is(t, s.Signal(s.ctx, "go", nil), nil)
 			beside := func(side branch) branch {
 				both := func(ctx context.Context) error {
 					mailed, ended := make(chan error), make(chan error)
 					go func() { ended <- errors.Join(<-mailed, side(ctx)) }()
-					mailed <- mail(ctx)
+					mailed <- errors.Join(mail(ctx), awaitAny(ctx, "go"))
 					return <-ended
 				}
 				if place == "handler" {
