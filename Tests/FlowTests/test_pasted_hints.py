@@ -48,7 +48,7 @@ def test_the_hint_of_wait_resumes_the_name(node: Board, shell: str, name: str) -
     job = post(node, name)
     node.succeed("board", "pause", "--out", f"--name={name}")
     assert paused(node) == [name]
-    paste(node, shell, node.run(["wait", job, "--for", "10ms"]).stderr.split("to resume: ")[1].splitlines()[0])
+    paste(node, shell, on_terminal(node, "wait", job, "--for", "10ms").stderr.split("to resume: ")[1].splitlines()[0])
     assert paused(node) == []
 
 
@@ -56,7 +56,7 @@ def test_a_name_that_only_looks_the_same_stays_paused(node: Board, shell: str) -
     job = post(node, "\u00e9")
     for name in ("\u00e9", "e\u0301"):
         node.succeed("board", "pause", "--out", "--name", name)
-    paste(node, shell, node.run(["wait", job, "--for", "10ms"]).stderr.split("to resume: ")[1].splitlines()[0])
+    paste(node, shell, on_terminal(node, "wait", job, "--for", "10ms").stderr.split("to resume: ")[1].splitlines()[0])
     assert paused(node) == ["e\u0301"]
 
 

@@ -105,7 +105,7 @@ def test_an_empty_node_replays_a_log_that_began_in_format_1() -> None:
             reports = map(json.loads, cluster.succeed("status", "--digest", "-o", "jsonl").stdout.splitlines())
             return {(report["state_digest_index"], report["state_digest"]) for report in reports}
 
-        wait_for(lambda: len({index for index, _ in (found := digests())}) == 1 and len(found) == 1, "equal states")
+        wait_for(lambda: len(digests()) == 1, "equal states")
 
 
 def test_format_6_stays_until_it_is_finalized_even_with_the_flag() -> None:

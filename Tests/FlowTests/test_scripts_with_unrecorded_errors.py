@@ -127,7 +127,8 @@ def test_a_caught_refusal_holds(node: Board, mistake: str) -> None:
 
 def test_waits_of_one_name_are_matched_by_their_signals_unless_that_leaves_a_doubt(node: Board) -> None:
     def waiting(*signals: str) -> str:
-        job = begun(node, *({"name": name, "kind": "signal", "signal": each} for name, each in zip(["vote", "vote#2"], signals)))
+        waits = zip(["vote", "vote#2"], signals, strict=True)
+        job = begun(node, *({"name": name, "kind": "signal", "signal": each} for name, each in waits))
         for value, each in enumerate(signals):
             node.succeed("signal", job, each, "--value", value)
         return job
