@@ -59,7 +59,8 @@ extension Engine {
         }
         let (own, reserved) = (UInt64(details.cache.ownBytes), settings.details.reservedBytes)
         func fits(in bytes: UInt64) -> Bool { own <= bytes / 2 || own + reserved <= bytes }
-        let isUrgent = details.upkeep.isFull || replica.headroom.isShort || own > free + spare / 2
+        // At half of the space, since posts go on until the leader has heard of it.
+        let isUrgent = details.upkeep.isFull || replica.headroom.isShort || !fits(in: (free + spare) / 2)
         guard !fits(in: free), fits(in: free + spare), isUrgent else { return }
         // By then the disk's report shows the effect.
         details.keeping.nextSpare = now + 4 * settings.archiveInterval

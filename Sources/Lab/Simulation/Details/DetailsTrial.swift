@@ -75,6 +75,8 @@ package struct DetailsTrial: Sendable {
             (setup.settings.details.cacheBytes, setup.settings.details.batchBytes) = (8 << 10, 4 << 10)
             (setup.settings.details.fileBytes, setup.settings.details.slackBytes) = (16 << 10, Self.slackBytes)
             (setup.settings.details.scrubRate, setup.settings.details.freeBytes) = (1 << 10, 128 << 10)
+            // As on a real node, the space that is kept for snapshots is several times their size.
+            if mishap == .fullFollowers { (setup.segmentBytes, setup.settings.details.freeBytes) = (256 << 10, 32 << 20) }
         }
         // The archive gives way on a short disk.
         for node in cluster.nodes.indices { cluster.nodes[node].journal.options.freeBytes = 512 << 10 }
@@ -112,12 +114,19 @@ package struct DetailsTrial: Sendable {
 
     private mutating func fillFollowers(_ run: inout RoomRun) throws {
         let (leader, followers) = (try run.leaderOffset(), run.followers)
-        for node in followers { run.leave(24 << 10, freeAt: node) }
-        try run.kill(followers[0], forGood: true)
+        for node in followers { run.leave(96 << 10, freeAt: node) }
         try run.pass(milliseconds: 200)
-        for _ in 0..<40 where try offer(1, &run) == nil { try run.pass(milliseconds: 20) }
-        // Workers go on, for longer than the spare segments last.
-        for _ in 0..<100 {
+        try run.kill(followers[0], forGood: true)
+        // More than the free space takes.
+        try post(50, &run)
+        for _ in 0..<20 where try offer(1, &run) == nil { try run.pass(milliseconds: 20) }
+        // Workers go on, for longer than the spare segments last. The other follower returns before or after that.
+        let returning = random.below(2) == 0 ? 4 : 100
+        for round in 0..<120 {
+            if round == returning {
+                run.cluster.nodes[followers[0]].installed.isInService = true
+                try run.cluster.start(followers[0])
+            }
             let job = open[Int(random.below(UInt64(open.count)))]
             let claim = Command.claim(board: Self.board, job: job, who: "worker", leaseMilliseconds: 60_000)
             guard case .claimed(let jobs) = try run.write([claim])[0] else { throw Violation("a full follower stops a claim") }
@@ -125,8 +134,6 @@ package struct DetailsTrial: Sendable {
             _ = try run.write([.abandon(credential, delayMilliseconds: nil, failure: nil)])
             try run.pass(milliseconds: 20)
         }
-        run.cluster.nodes[followers[0]].installed.isInService = true
-        try run.cluster.start(followers[0])
         try run.wait(for: "the follower that was away") { cluster in
             cluster.nodes.allSatisfy { $0.engine?.state.index == cluster.checker.reference.state.index && !$0.isDamaged }
         }
