@@ -13,7 +13,7 @@ extension StoredMessages {
         "its caller % was compensated by job %, which won't undo this job's work", "its error",
         "its on_trash job % still needs its steps", "its timeout", "its worker lost the claim", "job % has no run to wind up",
         "job % on board % still needs its result", "max_failures_is_default goes with max_failures",
-        "the signal '%'% not received; a loop keeps its signals with continue_with", "this request", "true", "unhandled",
+        "the signal '%'% not received; a loop keeps its signals with continue_with", "true", "unhandled",
         "unread",
     ]
 }

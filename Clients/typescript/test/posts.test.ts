@@ -39,7 +39,7 @@ test("a first step or wait after such a post trashes the job, even if the handle
   assert.equal(await app.count(), 2);
 });
 
-test("a workflow's post or signal outside a step is refused, and holds the job until its code is mended", async () => {
+test("a workflow's post or signal outside a step is refused, and holds the job until its code is corrected", async () => {
   const { app, board } = setUp();
   const mail = app.task<void>("mail", { board: "mail" });
   const deploy = (end: (run: Run) => Promise<unknown>) => {

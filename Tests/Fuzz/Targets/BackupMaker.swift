@@ -63,7 +63,9 @@ package enum BackupMaker {
             } outcome: { _, _ in
             }
             let added = state.takeDetailsChanges()?.added ?? []
-            try NewFolder(state, term: 2, origin: .zero, membership: Membership(voters: [1]), settings: settings)
+            var sixth = settings
+            sixth.newestFormat = .six
+            try NewFolder(state, term: 2, origin: .zero, membership: Membership(voters: [1]), settings: sixth)
                 .write(node: 1, on: disk, options: options, chance: 0)
             let files = try DetailsService(on: disk, settings: settings)
             for work in [DetailsWork.store(added), .sync(1)] { _ = try files.carryOut(work) }

@@ -1,7 +1,7 @@
 """Decides which of a pydantic model's unset fields are left out of its JSON.
 
 A field that is left out stays unset, and takes the reader's default. So a partial update stays partial, and no secret is stored
-that nobody has passed.
+unless it was passed.
 """
 
 from __future__ import annotations

@@ -81,7 +81,7 @@ class Branches:
         return (self.threads.copy() & alive) | new
 
     def is_alone(self, branch: Branch) -> bool:
-        """Whether no other branch can be under way, not even one that has yet to ask. This one must be the caller."""
+        """Whether no other branch can be running, not even one that has yet to ask. This one must be the caller."""
         if branch.is_coroutine:
             return not self.has_company(branch)
         return branch.is_handler and self.possible_threads() <= {self.handler}

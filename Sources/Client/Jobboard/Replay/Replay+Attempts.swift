@@ -10,7 +10,7 @@ extension Replay {
         let result: Result<[UInt8], any Error>
     }
 
-    struct Attempts: Sendable {
+    struct StepAttempts: Sendable {
         /// The names of the failed attempts, by the name of their step.
         fileprivate var failed: [[UInt8]: [String]] = [:]
         /// By the name of the inner step.

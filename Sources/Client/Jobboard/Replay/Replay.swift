@@ -95,7 +95,7 @@ struct Replay: Sendable {
     /// The steps that this run has begun, except for those that threw. Names compare by bytes.
     var names: Set<[UInt8]> = []
     var progress = Progress()
-    var attempts: Attempts
+    var attempts: StepAttempts
     var waitCounts = WaitCounts()
     /// The waits for signals that this run has asked for, and whose values it has not got.
     var unread: Set<[UInt8]> = []
@@ -110,7 +110,7 @@ struct Replay: Sendable {
 
     init(_ values: JobWorkflow.Values, checkpoint: StepEnvelope) {
         claim = Claim(values.steps, checkpoint: checkpoint)
-        attempts = Attempts(values.steps)
+        attempts = StepAttempts(values.steps)
         news = StepNews(values)
         space = StepSpace(count: values.entryCount, bytes: values.entryBytes)
         let lacksMark = values.lacksUnrecordedErrorsMark(checkpoint: checkpoint)

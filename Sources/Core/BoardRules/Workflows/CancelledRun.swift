@@ -6,7 +6,7 @@ package struct CancelledRun: Sendable, Equatable {
     package var until: JobTimestamp
     /// The job that the hook has posted.
     package var hookJob: JobID?
-    /// The job has had steps, a hook or an owner that knows attempts, so its worker will report the end, and a restore waits for that.
+    /// The job has had steps, a hook or an owner that knows attempts, so its worker reports the end. A restore waits for that.
     package var holdsRestore = false
     /// A restore has dropped steps, so late ones are only for the hook's job.
     package var isReset = false

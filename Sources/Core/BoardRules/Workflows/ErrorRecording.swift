@@ -1,4 +1,4 @@
-/// Whether a job's runs have recorded their steps' errors. Workers that use HTTP directly need not. See `Docs/Design/Attempts.md`.
+/// Whether a job's runs have recorded their steps' errors. Workers on plain HTTP need not. See `Docs/Design/Attempts.md`.
 package enum ErrorRecording: Sendable, Equatable {
     case off
     /// All runs have, but there was no error yet, so any worker that knows races can read the steps.

@@ -1,5 +1,5 @@
+import Consensus
 import Glibc
-import Primitives
 
 /// Explains why a file can't be used. In a container, "Permission denied" alone doesn't even say who was denied.
 package enum FileTrouble {

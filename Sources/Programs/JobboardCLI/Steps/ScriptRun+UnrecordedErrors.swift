@@ -8,7 +8,7 @@ import Primitives
 /// another path than those did.
 extension ScriptRun {
     /// How long a new step waits for commands in the background to ask for the recorded steps after it.
-    private static let patience = Duration.seconds(5)
+    private static let timeForBranches = Duration.seconds(5)
     /// A shell starts its background commands with SIGINT ignored, and the worker starts the script without that.
     private static let isInBackground = IgnoredSignal.interrupt
 
@@ -45,7 +45,7 @@ extension ScriptRun {
     func requireNoSkippedStep(before name: String, asking asked: [String], in job: Job) async throws {
         guard let folder, hasUnrecordedErrors, !isInStep, asked.contains(where: { job.stepList.offset(of: $0) == nil })
         else { return }
-        let end = ContinuousClock.now + Self.patience
+        let end = ContinuousClock.now + Self.timeForBranches
         while let later = firstUnasked(in: job, besides: asked, folder) {
             try folder.requireNoEnding()
             try requireRunningWorker()

@@ -18,7 +18,7 @@ function recorded(error: JobboardError, steps: string[]): JobboardError {
   return final(error);
 }
 
-/** The mistakes that a deployment can mend. They hold a job that has steps, instead of trashing it. */
+/** The mistakes that a deployment can correct. They hold a job that has steps, instead of trashing it. */
 const misuses = new WeakSet<Error>();
 
 export function misuse(error: Error): Error {
