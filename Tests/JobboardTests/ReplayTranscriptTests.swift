@@ -64,7 +64,7 @@ private struct TranscriptRun {
         switch event.words[0] {
         case "step": try step(name, from: origin)
         case "returned", "raised": end(name, result: event.words[0] == "returned" ? event.value : nil)
-        case "version": try version(replay.step(ofVersion: name))
+        case "version": try version(replay.step(ofVersion: name), from: origin)
         case "sleep", "wait_for": try settle { try $0.request(event.wait, from: origin, hasWaited: $1) }
         case "call": try settle(replay.request(calls: event.calls, list: nil, on: "default", from: origin))
         case "call_all": try settle(replay.request(calls: event.calls, list: name, on: "default", from: origin))
@@ -137,13 +137,13 @@ private struct TranscriptRun {
         replay.gate.leave()
     }
 
-    private mutating func version(_ step: String) throws {
+    private mutating func version(_ step: String, from origin: Replay.Origin) throws {
         if case .replay(let json) = try replay.version(step) {
             return said.append("replay \(step) value=\(json.text)")
         }
         var replayed: Int?
         while true {
-            guard let chosen = replay.choosePath(step, replayed: &replayed) else { continue }
+            guard let chosen = replay.choosePath(step, from: origin, replayed: &replayed) else { continue }
             said += job.record([chosen]) + ["replay \(step) value=\(chosen.value.text)"]
             return replay.stored(version: step)
         }

@@ -16,6 +16,7 @@ extension Replay {
         try checkForm(of: name, hasMembers: false)
         let earlier = try take(name, for: .value)
         unrecorded?.note(step: name, of: claim, in: origin.task)
+        if let offset = claim.offset(of: name) { progress.offsets[origin.task, default: []].append(offset) }
         waitCounts.matcher?.note(step: name, in: origin.task)
         // A result may be in the checkpoint although an error or a mark has taken the name.
         if earlier?.state != .done, let stored = claim.checkpoint.result(of: name) { return .replay(stored) }
@@ -104,9 +105,9 @@ extension Replay {
     /// Decides a version that has no stored answer. The job takes the old path if it has steps that this run doesn't ask for.
     /// - Parameter replayed: how many of the claim's steps the run had asked for at the last call; nil at the first.
     /// - Returns: the step to store; nil if other branches may yet ask for the job's steps, and should get time to.
-    mutating func choosePath(_ step: String, replayed: inout Int?) -> NewStep? {
+    mutating func choosePath(_ step: String, from origin: Origin, replayed: inout Int?) -> NewStep? {
         let hasPassed =
-            claim.steps.hasPassed(besides: names, abandoned: abandoned.steps, own: [])
+            claim.steps.hasPassed(besides: names, abandoned: abandoned.steps, own: progress.offsets[origin.task] ?? [])
             || claim.checkpoint.handlersSteps.contains { !names.contains(Array($0.utf8)) }
         let count = claim.steps.count { names.contains(Array($0.name.utf8)) }
         if hasPassed, count != replayed {

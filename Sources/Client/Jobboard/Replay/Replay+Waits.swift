@@ -128,10 +128,9 @@ extension Replay {
                 wait.partsMark = NewStep(SuspensionPlan.mark(ofParts: list), .value(Array("\(request.steps.count)".utf8)))
             }
         }
-        if unrecorded != nil {
-            let offsets: [Int] = request.steps.compactMap { claim.offset(of: $0.name) }
-            unrecorded?.note(offsets, in: request.origin.task)
-        }
+        let offsets: [Int] = request.steps.compactMap { claim.offset(of: $0.name) }
+        progress.offsets[request.origin.task, default: []] += offsets
+        unrecorded?.note(offsets, in: request.origin.task)
         return wait
     }
 

@@ -84,6 +84,8 @@ struct Replay: Sendable {
         var hasWritten = false
         /// The handler has got a cancellation in place of an outcome.
         var hasCancelledRequest = false
+        /// For each task, the offsets of the earlier runs' steps that it has asked for.
+        var offsets: [Int: [Int]] = [:]
     }
 
     static let limits = BoardLimits()

@@ -181,9 +181,10 @@ final class StepStore: Sendable {
     }
 
     private func choosePath(_ step: String) async throws -> NewStep {
+        let origin = origin
         var replayed: Int?
         while true {
-            if let chosen = withReplay({ $0.choosePath(step, replayed: &replayed) }) { return chosen }
+            if let chosen = withReplay({ $0.choosePath(step, from: origin, replayed: &replayed) }) { return chosen }
             try await waitForBranches(isFinal: true)
         }
     }
