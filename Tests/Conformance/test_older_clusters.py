@@ -8,7 +8,7 @@ from PythonTests.support import Proxy
 from SecurityTests.secure import Cluster
 
 TOO_OLD = "this cluster is older than format 6; upgrade its nodes to 0.6.0 and run 'jobboard upgrade finalize'"
-NO_ROUTE = 404, b'{"error":{"code":"not_found","message":"no such route","outcome":"not_applied"}}'
+NO_ROUTE = 404, rb'{"error":{"code":"not_found","message":"no such route: \"/v1/exchange\"","outcome":"not_applied"}}'
 
 
 @pytest.fixture(scope="module")

@@ -1,7 +1,9 @@
 """The files of the last release, from git, and the building of its programs with today's libraries."""
 
 import json
+import shlex
 import shutil
+from itertools import pairwise
 from pathlib import Path
 
 from releases import LAST, ROOT, commit_of, unpack
@@ -23,7 +25,8 @@ def unpack_with_todays_libraries(tree: Path) -> Path:
     shutil.copytree(ROOT / "Clients/go", tree / "Clients/go", ignore=shutil.ignore_patterns("*_test.go"))
     shutil.copytree(ROOT / "Clients/typescript", tree / "Clients/typescript", ignore=shutil.ignore_patterns("test", "dist"))
     # The release's script compiles its manual and its examples with these.
-    unpack(commit_of(LAST.name), tree, *(f"Clients/typescript/{name}" for name in ("README.md", "test/tsconfig.json", "test/*.d.ts")))
+    names = ("README.md", "test/tsconfig.json", "test/*.d.ts")
+    unpack(commit_of(LAST.name), tree, *(f"Clients/typescript/{name}" for name in names))
     return tree
 
 
@@ -34,11 +37,11 @@ def compile_swift(*arguments: object) -> None:
         for command in json.loads((BUILT / "description.json").read_text())["swiftCommands"].values()
         if command["moduleName"] == "ManualTabs"
     )
-    for_c = [word for pair in zip(tabs, tabs[1:], strict=False) if pair[0] in ("-Xcc", "-module-cache-path") for word in pair]
+    for_c = [word for pair in pairwise(tabs) if pair[0] in ("-Xcc", "-module-cache-path") for word in pair]
     output("swiftc", "-swift-version", 6, "-parse-as-library", "-I", BUILT / "Modules", *for_c, *arguments)
 
 
 def build_swift(source: Path, program: Path) -> Path:
-    objects = (BUILT / "ManualTabs.product/Objects.LinkFileList").read_text().splitlines()
+    objects = shlex.split((BUILT / "ManualTabs.product/Objects.LinkFileList").read_text())
     compile_swift(source, *(each for each in objects if "/ManualTabs.build/" not in each), "-lstdc++", "-o", program)
     return program

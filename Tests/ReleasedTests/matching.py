@@ -12,6 +12,16 @@ _ALWAYS_VARIES = {"message", "detail", "title", "text", "request_id", "silent_ms
 _MEASURED_LATER = {"commit_p99_ms"}
 # Omitted until the first finished jobs have reached the disk.
 _STORED_LATER = {"finished_since"}
+#: The differences that the changelog lists: the first release's keys in the command line's output. And once a cluster has left
+#: format 3, it no longer says why a job below a floor is not found.
+LISTED = re.compile(
+    r"""(watch|history|log)\ .*\]\.who\ is\ missing
+    | status\ .*\.(mended_blocks|mended_snapshots|waits_for|state_digest|room|cluster_room)\ is\ missing
+    | (extend|abandon)\ .*\]\.details\ is\ None,
+    | consume\ .*\]\.result\ is\ None,
+    | GET\ /v1/boards/\w+-floor/.*\.error\.reason\ is\ missing""",
+    re.VERBOSE,
+)
 
 
 def relative_time(seconds):

@@ -6,8 +6,8 @@ A step is a command (`run`, with `stdin` and `variables`) or a request (`http`, 
 `{program}` for the program. A step with `commands` sends these to the leader in the binary protocol; see session_commands.py.
 
 Three kinds of step have no answer. `serve` writes a cluster file, has the running nodes reload it, and starts its other nodes
-with `options`. `beside` starts a node as a cluster of its own, with the cluster file `file`. `files` writes files that the release
-wrote; one that ends in `.token` sets `{token}`.
+with `options`. `beside` starts a node as a cluster of its own, with the cluster file `file`. `files` writes files that the
+release wrote; one that ends in `.token` sets `{token}`.
 
 An answer is `exit` (the exit code or status), `out` (a list of JSON values and other lines), and `error` (the code on standard
 error) or `fields` (the response's header fields). `above` names keys whose values must all exceed a number.
@@ -23,7 +23,7 @@ import threading
 
 import session_commands
 from jobboard._nodes import TIMEOUT, wait_for
-from matching import differences, masked
+from matching import LISTED, differences, masked
 
 _REMEMBERED = ("fence", "token", "cursor", "id", "uuid", "session")
 _FIELDS = {"content-type", "location", "allow", "idempotency-replayed", "jobboard-read", "www-authenticate", "preference-applied"}
@@ -116,7 +116,8 @@ class Conversation:
         found = list(differences({key: step[key] for key in ("exit", "out", "error", "fields") if key in step}, answer))
         for key, bound in step.get("above", {}).items():
             found += [f"{key} {item[key]} is not above {bound}" for item in answer["out"] if item[key] <= bound]
-        return [f"{' '.join(map(str, step.get('run') or step.get('http') or step['commands']))}: {line}" for line in found]
+        request = " ".join(map(str, step.get("run") or step.get("http") or step["commands"]))
+        return [line for each in found if not LISTED.match(line := f"{request}: {each}")]
 
     def _remember(self, value):
         if isinstance(value, dict):

@@ -49,7 +49,7 @@ from django.db import transaction
 
 Order = SimpleNamespace(objects=SimpleNamespace(create=lambda: SimpleNamespace(id=8)))
 def charge(order_id): print("charge", order_id)
-@jobboard.django.task
+@jobboard.django.task(queue_name="mail")
 def archive(order_id): print("archive", order_id)
 @jobboard.django.task
 def clean_up(days): ...
@@ -123,7 +123,8 @@ def test_the_django_guide(tree, tmp_path, capfd):
     settings, *examples = re.findall(r"```python\n(.*?)```", (tree / "Docs/Django.md").read_text(), re.DOTALL)
     # The guide's invoice is a stub, but must return what its annotation says.
     examples = [text.replace("-> Decimal: ...", "-> Decimal: return Decimal(1)") for text in examples]
-    work = "import shop; shop.ship.enqueue(9); shop.jobboard.Worker(shop.default_task_backend.app, until_idle=2).run()"
+    work = "from shop import *; ship.using(queue_name='mail').enqueue(9)\n"
+    work += "jobboard.Worker(default_task_backend.app, until_idle=2).run()"
     with Cluster(program()) as cluster:
         settings = settings.replace("node1:7301,node2:7301,node3:7301", cluster.start().url())
         (tmp_path / "shop.py").write_text("\n".join(["INSTALLED_APPS = []", settings, DJANGO_PROJECT, *examples]))

@@ -13,7 +13,8 @@ pytestmark = pytest.mark.long
 RECORD = RELEASES / "0.6.0/programs"
 #: For each case that must be held, words of the reason.
 HELD = {
-    "caught": ["card", "--from-step"], "caught first": ["card", "--from-step"], "later": ["card"], "post": ["step"], "odd name": [],
+    "caught": ["card", "--from-step"], "caught first": ["card", "--from-step"], "later": ["card"], "post": ["step"],
+    "odd name": [],
 }
 
 
@@ -40,7 +41,9 @@ def wake(board):
 def end_of(board, name, uuid):
     """A held job is offered again, and its next run must not get further."""
     case = name.partition(": ")[2]
-    job = board.until(uuid, lambda job: job["state"] == "COMPLETE" or job.get("held", {}).get("count", 0) >= 2, f"the end of {name}")
+    job = board.until(
+        uuid, lambda job: job["state"] == "COMPLETE" or job.get("held", {}).get("count", 0) >= 2, f"the end of {name}"
+    )
     assert job["failures"] == 0, (name, job)
     # Nothing tells these two waits apart.
     if case != "equal twins":
@@ -84,4 +87,5 @@ def test_a_program_finishes_or_holds_its_own_jobs(cluster, name):
     assert sorted(calls.read_text().removeprefix(before).splitlines()) == sorted(expected)
     assert Board(cluster, "receipts" if name == "script" else name).posts() == posts
     if name != "script":
-        assert ends["kept"]["result"]["details"] == {"code": "expired", "status": 402}
+        result = ends["kept"]["result"]
+        assert (result if name == "django" else result["details"]) == {"code": "expired", "status": 402}
