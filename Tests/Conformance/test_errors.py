@@ -90,7 +90,7 @@ def test_the_card_is_not_charged_after_an_unrecorded_error_until_the_job_is_rest
     uuid = left_with(board, program(step("card", catch=[step("invoice")])), "invoice")
     # The cluster forgets at the first hold how the job began.
     reason = board.cancel_held(uuid, count=2)
-    assert all(word in reason.lower() for word in ("card", "version", "--from-step", "--afresh"))
+    assert all(word in reason.lower() for word in ("card", "version", "as well as", "--from-step", "--afresh"))
     assert (effects(worker, uuid), list(board.steps(uuid))) == ([], ["invoice", MARK])
     board.ask(f"jobs/{uuid}/restore-steps", {"from_step": "invoice"})
     board.complete(uuid)

@@ -43,7 +43,8 @@ func (c *Core) checkNew(b *Branch, name string) error {
 		return nil
 	}
 	const text = "the step %q would begin although the job has the later step %q, so an earlier run may have caught its error " +
-		"without recording it; skip it for this job with HasVersion, or cancel the job and restore it with %s or --afresh"
+		"without recording it; skip it for this job with HasVersion. " +
+		"Only if it should run as well as %[2]q, cancel the job and restore it with %[3]s or --afresh"
 	return refuse(Changed, text, name, j.earlier[index], shell.Option("--from-step", j.earlier[index]))
 }
 

@@ -43,7 +43,8 @@ class LaterSteps:
             return None
         fact = f"the step {name!r} would begin although the job has gone on to {step.name!r}"
         restore = self._history.restore_command(step.name)
-        ways_on = f"skip it for this job with run.version, or cancel the job and run: {restore} (or with --afresh)"
+        repeat = f"Only if it should run as well as {step.name!r}, cancel the job and run: {restore} (or with --afresh)"
+        ways_on = f"skip it for this job with run.version. {repeat}"
         return f"{fact}, perhaps after an error that was caught and not recorded; {ways_on}"
 
 

@@ -68,8 +68,8 @@ extension Replay {
         guard let later = unaskedStep(before: new, from: origin), let name = new.first else { return }
         throw mismatch(
             "step '\(name)' is new, but the job has the later step '\(later)', so an earlier run may have caught its error "
-                + "without recording that; skip '\(name)' for this job with version, or cancel the job and restore it with "
-                + "\(ShellWord.option("--from-step", later)) or --afresh")
+                + "without recording that; skip '\(name)' for this job with version. Only if it should run as well as "
+                + "'\(later)', cancel the job and restore it with \(ShellWord.option("--from-step", later)) or --afresh")
     }
 
     /// The run ends with an error that the handler has not chosen.

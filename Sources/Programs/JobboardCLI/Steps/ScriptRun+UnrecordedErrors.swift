@@ -52,8 +52,8 @@ extension ScriptRun {
             guard ContinuousClock.now < end else {
                 throw hold(
                     "step '\(name)' is new, but the job has gone on to '\(later)', so an earlier run may have caught its error; "
-                        + "skip it for this job with 'jobboard step version', or cancel the job and restore it with "
-                        + "\(ShellWord.option("--from-step", later)) or --afresh")
+                        + "skip it for this job with 'jobboard step version'. Only if it should run as well as '\(later)', "
+                        + "cancel the job and restore it with \(ShellWord.option("--from-step", later)) or --afresh")
             }
             try await Task.sleep(for: .milliseconds(50))
         }

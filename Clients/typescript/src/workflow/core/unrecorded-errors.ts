@@ -78,7 +78,8 @@ export class UnaskedSteps {
     const later = this.#names.find((name) => this.#orderOf(name) > position && this.#isUnasked(name)) as string;
     const problem = `the step ${shown(step)} is new, but the job has gone on to ${shown(later)}`;
     const cause = "an earlier run may have caught an error there without recording it";
-    return `${problem}: ${cause}; skip the step for this job with run.version, or ${restoreAdvice(later)}`;
+    const repeat = `Only if it should run as well as ${shown(later)}, ${restoreAdvice(later)}`;
+    return `${problem}: ${cause}; skip the step for this job with run.version. ${repeat}`;
   }
 
   #orderOf(name: string): number {
