@@ -47,7 +47,7 @@ class App:
     """A set of tasks. The environment and files are read when its client is first used.
 
     `convert`: the default for the tasks' option of that name.
-    `strict`: likewise.
+    `strict`: has no effect, and can't be false.
 
     The other arguments are those of `Client`.
     """

@@ -142,7 +142,7 @@ class TaskOptions(JobOptions, RunOptions, total=False):
 
     Defaults of models:
     - In a task's arguments, a model's unset field is not sent, just as an unset argument isn't. The worker fills in its own
-      default. So a partial update stays partial, and no secret is stored unless it was passed.
+      default. So a partial update stays partial, and a secret in a plain default isn't stored.
     - A value from a factory such as `uuid4` is sent, unless the factory is `list`, `dict` or `set`. So are a default that was
       changed in place, a union's tag, and any other field that tells the members of a union apart. They arrive as set.
     - To send all fields, as for a worker in another language, set `__jobboard_defaults__ = "send"` in the class or a base class.

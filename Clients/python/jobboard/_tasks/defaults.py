@@ -1,7 +1,7 @@
 """Decides which of a pydantic model's unset fields are left out of its JSON.
 
-A field that is left out stays unset, and takes the reader's default. So a partial update stays partial, and no secret is stored
-unless it was passed.
+A field that is left out stays unset, and takes the reader's default. So a partial update stays partial, and a secret in a plain
+default isn't stored.
 """
 
 from __future__ import annotations
