@@ -13,8 +13,8 @@ struct DetailsKeeping: Sendable {
     var choice: Choice?
     /// The sync that makes the node's own details durable. Until it ends, copies from peers must not take their space.
     var sync: UInt64 = 0
-    /// The log has given up a spare segment for that sync.
-    var hasBorrowedSpare = false
+    /// While the log does without a spare segment: the free bytes at which it gets that back.
+    var spareReturnsAt: UInt64?
     /// The earliest times for another choice, and for giving up another spare, in monotonic milliseconds.
     var (nextChoice, nextSpare): (UInt64, UInt64) = (0, 0)
     /// The newest snapshot that each peer has taken, and the newest one after which it has reported to lack nothing. Only

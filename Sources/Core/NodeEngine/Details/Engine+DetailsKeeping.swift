@@ -49,14 +49,13 @@ extension Engine {
     /// Called on each tick of a disk that is short. Gives own details the space of a spare segment, if only that lets them fit.
     /// Snapshots then go on releasing the log, and the missing spare has posts refused before the details outgrow that space.
     mutating func makeRoomForOwnDetails() {
-        if details.keeping.hasBorrowedSpare, !isSavingOwnDetails {
-            details.keeping.hasBorrowedSpare = false
+        let (spare, free, now) = (report.disk.spareBytes, report.disk.freeBytes ?? .max / 2, turn.now.monotonic)
+        guard now >= details.keeping.nextSpare else { return }
+        if let needed = details.keeping.spareReturnsAt, free >= needed, !isSavingOwnDetails {
+            details.keeping.spareReturnsAt = nil
             effects.append(.lendSpare(false))
         }
-        let (spare, now) = (report.disk.spareBytes, turn.now.monotonic)
-        guard spare > 0, let free = report.disk.freeBytes, now >= details.keeping.nextSpare, !replica.members.isOnlyVoter else {
-            return
-        }
+        guard spare > 0, !replica.members.isOnlyVoter else { return }
         let (own, reserved) = (UInt64(details.cache.ownBytes), settings.details.reservedBytes)
         func fits(in bytes: UInt64) -> Bool { own <= bytes / 2 || own + reserved <= bytes }
         // At half of the space, since posts go on until the leader has heard of it.
@@ -64,7 +63,8 @@ extension Engine {
         guard !fits(in: free), fits(in: free + spare), isUrgent else { return }
         // By then the disk's report shows the effect.
         details.keeping.nextSpare = now + 4 * settings.archiveInterval
-        details.keeping.hasBorrowedSpare = true
+        // Details that have only just fitted would otherwise leave nothing for snapshots.
+        details.keeping.spareReturnsAt = spare + min(free / 2, reserved)
         effects.append(.lendSpare(true))
         save(details.cache.flush(), dropping: details.cache.fetched)
     }
