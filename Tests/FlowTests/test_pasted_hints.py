@@ -52,12 +52,11 @@ def test_the_hint_of_wait_resumes_the_name(node: Board, shell: str, name: str) -
     assert paused(node) == []
 
 
-def test_a_name_that_only_looks_the_same_stays_paused(node: Board, shell: str) -> None:
+def test_the_hint_names_the_pause_if_that_spells_an_accent_differently(node: Board, shell: str) -> None:
     job = post(node, "\u00e9")
-    for name in ("\u00e9", "e\u0301"):
-        node.succeed("board", "pause", "--out", "--name", name)
+    node.succeed("board", "pause", "--out", "--name", "e\u0301")
     paste(node, shell, on_terminal(node, "wait", job, "--for", "10ms").stderr.split("to resume: ")[1].splitlines()[0])
-    assert paused(node) == ["e\u0301"]
+    assert paused(node) == []
 
 
 @pytest.mark.parametrize("name", NAMES, ids=range(len(NAMES)))

@@ -15,7 +15,8 @@ class Board(Cluster):
         super().__init__(program(), size, **settings)
 
     def ask(self, *arguments, **options):
-        return [json.loads(line) for line in self.succeed(*arguments, "-o", "jsonl", **options).stdout.splitlines()]
+        # Text would also be split at U+2028.
+        return [json.loads(line) for line in self.succeed(*arguments, "-o", "jsonl", **options).stdout.encode().splitlines()]
 
     def refuse(self, status, cause, *arguments):
         done = self.run(arguments)

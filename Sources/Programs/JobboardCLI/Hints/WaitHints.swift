@@ -7,9 +7,7 @@ enum WaitHints {
     /// Nil unless a pause stops this flow for jobs of this name.
     static func wayToResume(_ flow: BoardFlow, of name: String?, _ client: JobboardClient) async -> String? {
         guard let status = try? await client.boardStatusOrEmpty() else { return nil }
-        let pauses: [BoardPause] = status.pauses.filter { pause in
-            pause.flow.contains(flow) && (pause.name.map { name?.hasSameBytes(as: $0) == true } ?? true)
-        }
+        let pauses: [BoardPause] = status.pauses.filter { $0.flow.contains(flow) && ($0.name == nil || $0.name == name) }
         let commands: [String] = pauses.map { pause in
             var words = ["board", "resume", flow == .posts ? "--in" : "--out"]
             if let name = pause.name { words.append("--name=\(name)") }
