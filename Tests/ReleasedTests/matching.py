@@ -7,18 +7,20 @@ from datetime import datetime
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z")
 _TYPES = {str: "<string>", int: "<number>", float: "<number>"}
 # Text for people, which any release may reword, and values that no run repeats.
-_ALWAYS_VARIES = {"message", "detail", "title", "text", "request_id", "silent_ms", "expires_in_ms"}
+_ALWAYS_VARIES = {"message", "detail", "title", "text", "summary", "request_id", "silent_ms", "expires_in_ms"}
 # Null until the node has run long enough to measure it.
 _MEASURED_LATER = {"commit_p99_ms"}
 # Omitted until the first finished jobs have reached the disk.
 _STORED_LATER = {"finished_since"}
-#: The differences that the changelog lists: the first release's keys in the command line's output. And once a cluster has left
-#: format 3, it no longer says why a job below a floor is not found.
+#: The differences that the changelog lists: the first release's keys in the command line's output, and the rules of scripts. And
+#: once a cluster has left format 3, it no longer says why a job below a floor is not found.
 LISTED = re.compile(
     r"""(watch|history|log)\ .*\]\.who\ is\ missing
     | status\ .*\.(mended_blocks|mended_snapshots|waits_for|state_digest|room|cluster_room)\ is\ missing
     | (extend|abandon)\ .*\]\.details\ is\ None,
     | consume\ .*\]\.result\ is\ None,
+    | step\ run\ .*--keep-error\ .*\.out\ is\ \[\{'type':\ 'CommandFailed'
+    | work\ .*\.steps_version\ is\ 3,\ recorded\ 2
     | GET\ /v1/boards/\w+-floor/.*\.error\.reason\ is\ missing""",
     re.VERBOSE,
 )
