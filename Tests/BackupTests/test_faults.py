@@ -56,7 +56,11 @@ class DyingNodes(unittest.TestCase):
 
     def test_a_node_that_lacks_acknowledged_writes_is_no_source(self):
         with Board(5) as board:
-            board.start().kill(1, 2)
+            board.start().post(1)
+            # Node 2 would refuse any request unless its log says that the cluster's format is committed.
+            wait_for(lambda: board.run(["check", "lag"]).returncode == 0, "all nodes to catch up")
+            board.post(1)
+            board.kill(1, 2)
             board.post(1)
             board.set_aside(1)
             # With another secret, node 1 stays in repair and node 2 stays behind.

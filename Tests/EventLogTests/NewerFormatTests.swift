@@ -75,8 +75,8 @@ import Testing
 
     @Test(arguments: [0, 1]) func `a copy of the superblock in a newer format`(slot: Int) throws {
         let disk = try Self.folder()
-        try Self.changeSuperblock(disk, slot: slot) { $0.put(UInt32(8), at: 4) }
-        try Self.expectNewer(disk, naming: "superblock", "format 8")
+        try Self.changeSuperblock(disk, slot: slot) { $0.put(UInt32(9), at: 4) }
+        try Self.expectNewer(disk, naming: "superblock", "format 9")
     }
 
     @Test(arguments: [60, 480, 2600, 4070]) func `a superblock with something in a reserved byte`(offset: Int) throws {

@@ -32,8 +32,7 @@ def held(node: Board, job: str, script: str) -> str:
     """Returns the reason, which a check has foretold, and which the next run repeats."""
     found = check(node, script).stdout
     with working(node, script):
-        wait_for(lambda: show(node, job).get("held", {}).get("count", 0) > 1, "two holds")
-    now = show(node, job)
+        now = wait_for(lambda: (now := show(node, job)).get("held", {}).get("count", 0) > 1 and now, "two holds")
     assert now["failures"] == 0 and MARK in steps(now) and found == f"{job}\torder\t{now['held']['reason']}\n"
     return now["held"]["reason"]
 

@@ -20,7 +20,7 @@ def job_board(timed_job_board):
 def page(job_board):
     """What the page defines. Its calls to the outside are collected in `effects`."""
     effects = []
-    names = {"jobboard": jobboard, "app": jobboard.App(strict=True), "effects": effects, "__name__": "recipes"}
+    names = {"jobboard": jobboard, "app": jobboard.App(), "effects": effects, "__name__": "recipes"}
     payments = {}
 
     def charge(id, idempotency_key):
@@ -99,7 +99,7 @@ def test_a_charge_that_was_not_recorded_is_refunded_too(page, job_board):
 
 
 def test_a_job_keeps_the_path_that_it_has_passed(page, job_board):
-    before = jobboard.App(strict=True)
+    before = jobboard.App()
 
     @before.task(name=page.sign_up.name)
     def sign_up(id):

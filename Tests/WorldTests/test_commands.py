@@ -17,7 +17,7 @@ from jobboard._nodes import TIMEOUT, wait_for
 def test_a_job_is_found_by_any_spelling_of_its_id(shell, client):
     job = client.using(board=f"{client.board}-b").post("x")
     for form in (job.uuid.upper(), job.uuid.replace("-", ""), f"{{{job.uuid}}}", job.uuid + "\r", job.uuid[:8]):
-        assert shell("show", form, "-o", "id", variables={"JOBBOARD_BOARD": ""}).strip() == job.uuid
+        assert shell("show", form, "-o", "id", "--board", job.board).strip() == job.uuid
     shell("trash", job.uuid[:8], status=3)
     shell("trash", job.uuid[:8], "--board", job.board)
     assert client.get(job).state == "TRASHED"

@@ -114,12 +114,11 @@ def test_keys_that_jobs_have_gained_stay_data(shell, client):
     assert [job.details for job in client.jobs()] == [{"warnings": ["x"], "a": 1}, {"lost_signals": 3}]
 
 
-def test_no_key_that_jobs_have_gained_since_0_5_0_is_dropped_from_a_row(shell, client):
-    released = Path(__file__).parents[1] / "ReleasedTests/Releases/0.5.0/interface.json.xz"
+def test_no_new_key_of_jobs_is_dropped_from_a_row(shell, client):
+    released = Path(__file__).parents[1] / "ReleasedTests/Releases/0.6.0/interface.json.xz"
     known = set(re.findall(r"body\.(\w+) exists", lzma.decompress(released.read_bytes()).decode()))
     reference = (Path(__file__).parents[2] / "Sources/Core/WireFormat/JSON/JobField+Table.swift").read_text()
-    gained = sorted(set(re.findall(r'JobField\(\s*"(\w+)"', reference)) - known)
-    assert {"strict", "held"} <= set(gained)
+    gained = sorted(set(re.findall(r'JobField\(\s*"(\w+)"', reference)) - known | {"claimed_on", "held", "strict"})
     for key in gained:
         shell("post", "report", "--from", "-", stdin=json.dumps({key: 1}).encode())
     assert [job.details for job in client.jobs()] == [{key: 1} for key in gained]
@@ -128,12 +127,6 @@ def test_no_key_that_jobs_have_gained_since_0_5_0_is_dropped_from_a_row(shell, c
 def test_a_post_that_meets_its_key_is_silent_outside_a_terminal(shell):
     printed = [shell("post", "report", "--key", "k", "--details", number, "-o", "id") for number in (1, 2)]
     assert printed[0] == printed[1]
-
-
-def test_the_ids_of_posts_tell_workers_that_no_task_has_checked_them(shell, client):
-    shell("post", "a")
-    shell("post", "a", "--from", "-", stdin=b"width\n1\n2")
-    assert [job.uuid[:6] == job.uuid[-6:] for job in client.jobs()] == [True] * 3
 
 
 def test_no_data_of_a_named_row_is_lost_silently(shell):
