@@ -29,7 +29,7 @@ import WireFormat
         }
         let limits = BoardLimits()
         let (lease, session) = (limits.leaseMilliseconds, limits.owningTTLMilliseconds)
-        check("size of the details", limits.jsonBytes, 4, limits.oldJSONBytes)
+        check("size of the details", limits.jsonBytes)
         check("nesting", JSONSyntax.maxDepth)
         check("checkpoint", limits.checkpointBytes)
         check("progress", limits.progressBytes)
