@@ -8,8 +8,8 @@ import time
 #: The starts of names that configure jobboard, the libraries in the tests, or what programs print.
 FOREIGN = ("JOBBOARD_", "TRACEPARENT", "NOTIFY_SOCKET", "CELERY_", "DJANGO_SETTINGS_MODULE", "OTEL_", "SENTRY_")
 FOREIGN += ("COLUMNS", "NO_COLOR", "FORCE_COLOR", "PYTHON_COLORS", "PYTHONWARNINGS")
-#: Set for the tests: by Scripts/check-package, and to name the program with the Swift driver.
-OURS = ("JOBBOARD_DEBIAN", "JOBBOARD_LAB")
+#: Set for the tests: by Scripts/check-package, and to name the programs with the Swift driver and of the last release.
+OURS = ("JOBBOARD_DEBIAN", "JOBBOARD_LAB", "JOBBOARD_RELEASED", "JOBBOARD_RELEASED_LAB")
 DESCRIPTORS = 1024
 
 
