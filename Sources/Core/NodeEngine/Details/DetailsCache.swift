@@ -93,6 +93,11 @@ package struct DetailsCache: Sendable {
         if !isFetched, !isNew { fetched.remove(details.key) }
     }
 
+    /// Finds the fetched details that arrived only after their jobs had ended.
+    mutating func endFetched(except live: some Sequence<DetailsReference>) {
+        unneeded.formUnion(fetched.subtracting(live.lazy.map(\.key)))
+    }
+
     mutating func stored(_ keys: [UInt64]) {
         for key in keys { unwrittenBytes -= unwritten.removeValue(forKey: key)?.bytes.count ?? 0 }
         if !unneeded.isEmpty { unneeded.subtract(keys) }

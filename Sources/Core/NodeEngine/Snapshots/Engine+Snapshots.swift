@@ -36,6 +36,9 @@ extension Engine {
 
     /// An entry was applied.
     mutating func countForSnapshots(_ entry: Entry, _ events: [JobEvent]) {
+        if entry.kind == .snapshotMark, !details.cache.fetched.isEmpty, snapshots.incoming == nil, isDiskShortForDetails {
+            details.cache.endFetched(except: state.machine.detailsReferences)
+        }
         if entry.kind == .snapshotMark, mayReplaceSnapshot {
             snapshots.awaitingDetails = nil
             snapshots.schedule.ended()
