@@ -102,7 +102,7 @@ def test_the_commands_of_the_last_release_work_before_and_after_finalizing() -> 
         cluster.start(program=program())
         for data_format in (6, 7):
             job = cluster.succeed("post", "job", "-o", "id").stdout.strip()
-            cluster.succeed("work", "--until-idle", "--", "jobboard", "step", "run", "one", "--", "true")
+            cluster.succeed("work", "--until-idle", "500ms", "--", "jobboard", "step", "run", "one", "--", "true")
             assert "COMPLETE" in cluster.succeed("show", job, "-o", "json").stdout
             for command in (["status"], ["members", "list"], ["check", "quorum", "--config", "cluster.json", "--node", 1]):
                 wait_for(lambda command=command: cluster.run(command).returncode == 0, command[0])
