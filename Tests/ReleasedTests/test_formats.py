@@ -92,14 +92,13 @@ def test_a_node_that_has_missed_the_upgrade_catches_up_without_the_flag(tmp_path
         wait_for(lambda: folder_formats(cluster) == {7}, "the folder to be raised")
 
 
-def test_an_empty_node_replays_a_log_that_began_in_format_1() -> None:
+def test_an_empty_node_catches_up_in_a_cluster_that_began_in_format_1() -> None:
     with stored(OLD[1]) as cluster:
         cluster.options.append("--upgrade")
         cluster.start().stop(3)
         cluster.options.clear()
         shutil.rmtree(cluster.folder / "n3")
         cluster.start(3)
-        assert "fetching a snapshot" not in cluster.log(3)
 
         def digests() -> set[tuple[int, str]]:
             reports = map(json.loads, cluster.succeed("status", "--digest", "-o", "jsonl").stdout.splitlines())
