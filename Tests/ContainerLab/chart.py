@@ -87,11 +87,18 @@ def restore(operator):
     operator.load.finish(before=taken)
 
 
+def restart_all_to_upgrade(operator):
+    """Only the commands, since the data is new. ContainerTests/test_rollout.py has older data."""
+    with operator.load.step("restarting all pods with --upgrade", may_fail=BOTH):
+        operator.type(*runbook("Upgrading older data"), image="jobboard:local")
+        operator.await_health()
+
+
 def uninstall(operator):
     operator.type("helm uninstall $release -n $ns; kubectl -n $ns wait --for=delete pod --all --timeout 3m")
 
 
 if __name__ == "__main__":
     with Operator(runbook("Before a runbook")[1]) as operator:
-        for step in (install, drain, roll_beside_a_dead_machine, lose_a_volume, grow, restore, uninstall):
+        for step in (install, drain, roll_beside_a_dead_machine, lose_a_volume, grow, restart_all_to_upgrade, restore, uninstall):
             step(operator)
