@@ -17,16 +17,14 @@ struct LogSpace {
     /// The newest snapshot's file name and size, from which the size of the next one is estimated.
     private var snapshot: (name: String, bytes: UInt64)?
 
-    /// The estimated size of the next snapshot: 25 % more than the last one.
-    mutating func nextSnapshotBytes(on disk: any Disk) -> UInt64 {
+    mutating func newestSnapshotBytes(on disk: any Disk) -> UInt64 {
         let newest = ((try? disk.list()) ?? []).compactMap(FileNames.snapshotIndex).max().map(FileNames.snapshot)
         guard let newest else { return 0 }
         if snapshot?.name != newest, let file = try? disk.open(newest, create: false) {
             if let bytes = try? disk.size(file) { snapshot = (newest, bytes) }
             disk.close(file)
         }
-        let bytes = snapshot?.bytes ?? 0
-        return bytes + bytes / 4
+        return snapshot?.bytes ?? 0
     }
 }
 
@@ -76,10 +74,10 @@ extension EventLog {
     package func wantsSpare(deferred: UInt64 = 0) -> Bool {
         guard let free = try? disk.freeSpace() else { return needsSpare }
         space.freeBytes = free
-        let snapshot = space.nextSnapshotBytes(on: disk)
-        space.isRoomy = free >= 64 * options.segmentBytes + (2 << 30) + 2 * snapshot + 3 * deferred
+        let budget = DiskBudget(newestBytes: space.newestSnapshotBytes(on: disk), deferredBytes: deferred)
+        space.isRoomy = free >= budget.forExtraSpares(of: options.segmentBytes)
         spares.trim(to: max(spareLimit, options.readySpares), on: disk)
-        space.isTight = space.isLent || free < options.segmentBytes + snapshot + 2 * deferred + deferred / 4
+        space.isTight = space.isLent || free < budget.forSpare(of: options.segmentBytes)
         return needsSpare && !space.isTight
     }
 

@@ -1,3 +1,5 @@
+import Primitives
+
 /// The disk space that a node's next snapshots may need. The log, the archive and the leader's schedule all judge by it: if they
 /// used different sizes, the archive could delete results to keep room for a snapshot that the leader sees no need to take.
 package struct SnapshotRoom: Sendable, Equatable {
@@ -26,8 +28,11 @@ package struct SnapshotRoom: Sendable, Equatable {
 
     /// Whether the leader's disk is far from needing a snapshot. The former sizes count too, since nodes of 0.5.0 keep room for
     /// them.
-    func isAmple(freeBytes: UInt64) -> Bool { freeBytes >= marginBytes + 4 * max(jobBytes, newestBytes + backlogBytes) }
+    func isAmple(freeBytes: UInt64) -> Bool {
+        let budget = DiskBudget(newestBytes: newestBytes, deferredBytes: backlogBytes)
+        return freeBytes >= budget.forPostponing(jobBytes: jobBytes, margin: marginBytes)
+    }
 
     /// Whether the two snapshots fit that it takes to release the log.
-    func fitsTwo(freeBytes: UInt64) -> Bool { freeBytes >= 2 * stateBytes }
+    func fitsTwo(freeBytes: UInt64) -> Bool { freeBytes >= DiskBudget.forTwoSnapshots(stateBytes: stateBytes) }
 }

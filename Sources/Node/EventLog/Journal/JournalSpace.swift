@@ -1,11 +1,9 @@
+import Consensus
+
 /// What a journal has given up for its limits and for the disk.
 struct JournalSpace {
-    /// The size of the newest snapshot when the journal was opened or its last file begun. The next one needs space, too.
-    var snapshotBytes: UInt64 = 0
-    /// The size of a backlog that no snapshot has yet.
-    var deferredBytes: UInt64 = 0
-    /// The most that is left for snapshots. Both sizes above are of the past, and the state may have shrunk since.
-    var snapshotLimit = UInt64.max
+    /// It has the size of the newest snapshot when the journal was opened or its last file begun.
+    var budget = DiskBudget()
     /// The log that snapshots are about to release.
     var releasableBytes: UInt64 = 0
     /// Its limits of size and age have removed the positions before this one.
@@ -97,16 +95,12 @@ extension EventJournal {
         space.retired = max(space.retired, end)
     }
 
-    /// Log that will be released counts as free, but only for half of the margin: the log needs the rest until then.
-    var neededSpace: UInt64 {
-        let margin = options.freeBytes - min(options.freeBytes / 2, space.releasableBytes)
-        return margin + min(2 * space.snapshotBytes + 3 * space.deferredBytes, space.snapshotLimit)
-    }
+    var neededSpace: UInt64 { space.budget.forArchive(margin: options.freeBytes, releasable: space.releasableBytes) }
 
     /// Leaves more room than the log asks for, so that the journal runs short first. See `EventLog.wantsSpare`.
     package func leaveRoom(forDeferred bytes: UInt64, atMost limit: UInt64, releasable: UInt64 = 0) {
-        space.deferredBytes = bytes
-        space.snapshotLimit = limit
+        space.budget.deferredBytes = bytes
+        space.budget.limit = limit
         space.releasableBytes = releasable
     }
 
@@ -132,7 +126,7 @@ extension EventJournal {
         }
     }
 
-    func measureSnapshot() { space.snapshotBytes = newestSnapshotBytes() ?? space.snapshotBytes }
+    func measureSnapshot() { space.budget.newestBytes = newestSnapshotBytes() ?? space.budget.newestBytes }
 
     private func newestSnapshotBytes() -> UInt64? {
         guard let names = try? disk.list() else { return nil }

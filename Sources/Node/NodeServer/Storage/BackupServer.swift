@@ -141,8 +141,8 @@ final class BackupServer: @unchecked Sendable {
         guard let files = backups[id]?.files else { return }
         queue.async { [self] in
             let piece = Result { try produce(files) }.mapError { JobboardError(.internal, "can't read the data folder: \($0)") }
-            // The node's next snapshot must fit, too.
-            let needed = reserveBytes + 2 * (files.open.map { $0.source.header.fileBytes - $0.source.detailsBytes } ?? 0)
+            let bytes = files.open.map { $0.source.header.fileBytes - $0.source.detailsBytes } ?? 0
+            let needed = DiskBudget.forBackup(of: bytes, margin: reserveBytes)
             let hasSpace = ((try? files.open?.disk.freeSpace()) ?? 0) >= needed
             isStopped.withLock { isStopped in
                 if !isStopped { loop.execute { self.produced(piece, id, hasSpace: hasSpace) } }

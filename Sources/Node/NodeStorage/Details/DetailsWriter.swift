@@ -27,7 +27,7 @@ final class DetailsWriter {
         store = try DetailsStore(on: disk, cluster: cluster, maxFileBytes: settings.fileBytes) { [catalog] file in
             catalog.with { $0.add(file) }
         }
-        (self.disk, batchBytes, pairingBytes) = (disk, settings.batchBytes, settings.freeBytes / 2)
+        (self.disk, batchBytes, pairingBytes) = (disk, settings.batchBytes, DiskBudget.forSecondCopies(margin: settings.freeBytes))
         reservedBytes = settings.reservedBytes
         unpaired = Set(catalog.files.map(\.number))
     }
@@ -111,7 +111,9 @@ final class DetailsWriter {
         if catalog.files.contains(where: { numbers.contains($0.number) && !$0.isClosed }) { try close() }
         let bytes: UInt64 = numbers.flatMap { scarceRecords(in: $0, leaving: numbers) }.reduce(0) { $0 + UInt64($1.size) }
         // Copying that can't finish would free nothing, and leave no room for a snapshot.
-        if let free = try? disk.freeSpace(), free < bytes + bytes / 8 { throw EventLogError(.noSpace, "the records don't fit") }
+        if let free = try? disk.freeSpace(), free < DiskBudget.forCompacting(bytes) {
+            throw EventLogError(.noSpace, "the records don't fit")
+        }
         let hasRecords = catalog.files.contains { numbers.contains($0.number) && $0.recordBytes > 0 }
         for number in numbers { _ = try copy(from: number, leaving: numbers) }
         guard catalog.with({ $0.unchecked.isDisjoint(with: numbers) }) else { return }
