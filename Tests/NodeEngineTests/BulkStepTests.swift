@@ -53,19 +53,18 @@ import WireFormat
 
     @Test func `steps are small and have pauses while clients write, and large otherwise`() {
         var steps = BulkSteps()
-        let few = steps.nextChanges(applied: 5, at: 100, Self.limits)
+        let few = steps.nextChanges(isAlone: false, at: 100, Self.limits)
         #expect(few == 200, "a new leader does not know yet how busy it is")
-        steps.proposed(1, in: 6, at: 100)
-        #expect(steps.nextChanges(applied: 5, at: 500, Self.limits) == nil, "one at a time")
-        #expect(steps.nextChanges(applied: 6, at: 105, Self.limits) == nil)
-        #expect(steps.nextChanges(applied: 6, at: 110, Self.limits) == few)
-        #expect(steps.nextChanges(applied: 6, at: 1100, Self.limits) == 1000)
-        steps.proposed(1, in: 7, at: 1100)
-        #expect(steps.nextChanges(applied: 7, at: 1101, Self.limits) == 1000)
-        // Entry 8 was a client's.
-        steps.proposed(1, in: 9, at: 1101)
-        #expect(steps.nextChanges(applied: 9, at: 1102, Self.limits) == nil)
-        #expect(steps.nextChanges(applied: 9, at: 1111, Self.limits) == few)
+        steps.proposed(1, isAlone: false, at: 100)
+        #expect(steps.nextChanges(isAlone: true, at: 105, Self.limits) == nil)
+        #expect(steps.nextChanges(isAlone: true, at: 110, Self.limits) == few)
+        #expect(steps.nextChanges(isAlone: true, at: 1100, Self.limits) == 1000)
+        steps.proposed(1, isAlone: true, at: 1100)
+        #expect(steps.nextChanges(isAlone: true, at: 1101, Self.limits) == 1000)
+        // A client has written meanwhile.
+        steps.proposed(1, isAlone: false, at: 1101)
+        #expect(steps.nextChanges(isAlone: true, at: 1102, Self.limits) == nil)
+        #expect(steps.nextChanges(isAlone: true, at: 1111, Self.limits) == few)
     }
 
     @Test func `clients can't propose steps`() throws {

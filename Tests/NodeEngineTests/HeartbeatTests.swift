@@ -82,7 +82,7 @@ import WireFormat
         var heartbeats = Heartbeats()
         func silent(at time: UInt64) -> [UInt64] {
             heartbeats.tick(at: time, in: machine)
-            return heartbeats.silentSessions(at: time, in: machine, applied: 1, slots: 10, claims: 10)
+            return heartbeats.silentSessions(at: time, in: machine, slots: 10, claims: 10)
         }
         for time in stride(from: 5_000_000 as UInt64, through: 5_001_900, by: 100) { #expect(silent(at: time).isEmpty) }
         #expect(silent(at: 5_002_000).count == 1)

@@ -22,9 +22,9 @@ extension Engine {
             return .failed(
                 JobboardError(.unsupported, "this node has no test clock; start one with 'jobboard serve --test-clock'"))
         }
-        guard !isDriving, mayProposeStep, leader.writes.isEmpty,
-            state.index == replica.log.lastIndex
-        else { return .ready(false) }
+        guard !isDriving, mayPropose(for: .testClock), leader.writes.isEmpty, state.index == replica.log.lastIndex else {
+            return .ready(false)
+        }
         let now = replica.stamp()
         let deadlines: [JobTimestamp?] = [state.machine.nextDeadline, state.machine.nextScheduleTime]
         guard deadlines.allSatisfy({ $0?.milliseconds ?? .max > Int64(clamping: now) }) else {
@@ -37,8 +37,7 @@ extension Engine {
         guard exchange(&turn.testClock.activity, with: activity) == activity else { return .count(now) }
         let stop = min(target, state.machine.nextWake.map { UInt64(clamping: $0.milliseconds) } ?? .max)
         let leap = min(stop - now, settings.limits.delayMilliseconds)
-        let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .prolongClaims(milliseconds: leap))
-        drive(.propose(kind: .commands, payload: CommandCodec.encode([call]), commandCount: 1))
+        propose([.prolongClaims(milliseconds: leap)], for: .testClock)
         jumpClock(by: now + leap - min(now + leap, turn.now.wall))
         // Otherwise a restart would lose the jump, if no timer is due.
         drive(.propose(kind: .tick, payload: [], commandCount: 0))

@@ -38,7 +38,7 @@ struct ArchiveReplicator: Sendable {
     init(id: NodeID, _ settings: EngineSettings, mark: UInt64) {
         interval = settings.archiveInterval
         queue = ArchiveQueue(settings)
-        reports = ArchiveReports(id: id, freshness: 3 * interval, firstNumber: mark)
+        reports = ArchiveReports(id: id, interval: interval, firstNumber: mark)
         questions = PeerQuestions(settings, firstNumber: mark)
         erasure = ErasureSchedule(settings)
     }

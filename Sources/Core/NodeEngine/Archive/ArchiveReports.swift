@@ -4,14 +4,11 @@ import Consensus
 /// The last report of each member, this node's included.
 struct ArchiveReports: Sendable {
     let id: NodeID
-    /// A report counts for this long.
-    let freshness: UInt64
     /// Nil until the first round of upkeep has ended.
     private(set) var own: ArchiveReport?
     /// What it says of the disk's backlogs. Every turn looks at this.
     private(set) var ownBacklogs: (events: Bool, finished: Bool)?
-    /// With the time of its arrival. Never iterated.
-    private var others: [NodeID: (report: ArchiveReport, at: UInt64)] = [:]
+    private var others: PeerReports<ArchiveReport>
     /// Reports are numbered from here on, so that no echo of an earlier process fits.
     private let firstNumber: UInt64
     private var sent: UInt64 = 0
@@ -22,15 +19,15 @@ struct ArchiveReports: Sendable {
     /// The position that this node had applied at each of its last periodic reports, the oldest first.
     private var recentPositions: [UInt64] = []
 
-    init(id: NodeID, freshness: UInt64, firstNumber: UInt64) {
-        (self.id, self.freshness, self.firstNumber) = (id, freshness, firstNumber)
+    init(id: NodeID, interval: UInt64, firstNumber: UInt64) {
+        (self.id, others, self.firstNumber) = (id, PeerReports(interval: interval), firstNumber)
     }
+
+    var freshness: UInt64 { others.freshness }
 
     func last(of node: NodeID) -> ArchiveReport? { node == id ? own : others[node]?.report }
 
-    func fresh(of node: NodeID, now: UInt64) -> ArchiveReport? {
-        node == id ? own : others[node].flatMap { now - $0.at <= freshness ? $0.report : nil }
-    }
+    func fresh(of node: NodeID, now: UInt64) -> ArchiveReport? { node == id ? own : others.fresh(of: node, now: now) }
 
     func survey(_ part: ArchivePart, _ context: ArchiveContext) -> ArchiveSurvey {
         var holdings: [NodeID: ArchiveReport.Holding] = [:]
@@ -38,7 +35,7 @@ struct ArchiveReports: Sendable {
         return ArchiveSurvey(configuration: context.configuration, plan: context.plans[part], holdings: holdings)
     }
 
-    mutating func take(_ report: ArchiveReport, from peer: NodeID, now: UInt64) { others[peer] = (report, now) }
+    mutating func take(_ report: ArchiveReport, from peer: NodeID, now: UInt64) { others.take(report, from: peer, now: now) }
 
     mutating func setOwn(_ report: ArchiveReport) {
         (own, ownBacklogs) = (report, (report[.events].isBacklogged, report[.finished].isBacklogged))

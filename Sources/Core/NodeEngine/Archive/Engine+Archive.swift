@@ -58,17 +58,13 @@ extension Engine {
 
     /// Called on each tick of a leader from format 4 on.
     mutating func proposeArchivePlans() {
-        guard mayProposeStep, state.index >= leader.archiveEntry else { return }
+        guard mayPropose(for: .archivePlan) else { return }
         let isUrgent = state.machine.finished != nil && archivePlan(.finished) == nil
         guard let (plans, expiry) = archive.plan(archiveContext, start: state.machine.finishedStoredAfter + 1, isUrgent: isUrgent)
         else { return }
         // Files expire by log time, which stands still in a quiet cluster.
         guard !plans.isEmpty || expiry < replica.stamp() else { return }
-        let calls = plans.map { SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .planArchive($0, $1)) }
-        leader.archiveEntry = replica.log.lastIndex + 1
-        drive(
-            .propose(
-                kind: calls.isEmpty ? .tick : .commands, payload: CommandCodec.encode(calls), commandCount: UInt32(calls.count)))
+        propose(plans.map { .planArchive($0, $1) }, for: .archivePlan)
     }
 
     /// The members that lack something which a reachable member holds, or may. A change of voters waits for them.

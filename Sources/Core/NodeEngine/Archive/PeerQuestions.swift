@@ -1,6 +1,5 @@
 import BoardRules
 import Consensus
-import OrderedCollections
 
 /// What a node has asked its peers about the archive: for blocks that fill its holes, and for readers that have met one.
 struct PeerQuestions: Sendable {
@@ -34,13 +33,11 @@ struct PeerQuestions: Sendable {
     private var fetch: Fetch?
     /// The peer of the last fetch. Others go first, in case it has failed.
     private var lastSource: NodeID?
-    /// By the number of the question.
-    private var reads: OrderedDictionary<UInt64, Read> = [:]
-    private var lastNumber: UInt64
+    private var reads: OpenQuestions<Read>
 
     /// `firstNumber`: random, so that no answer to an earlier process fits.
     init(_ settings: EngineSettings, firstNumber: UInt64) {
-        (interval, maxReads, lastNumber) = (settings.archiveInterval, settings.journalHistories, firstNumber)
+        (interval, maxReads, reads) = (settings.archiveInterval, settings.journalHistories, OpenQuestions(after: firstNumber))
     }
 
     var isFetching: Bool { fetch != nil }
@@ -49,7 +46,8 @@ struct PeerQuestions: Sendable {
     mutating func tick(now: UInt64, into effects: inout [EngineEffect]) -> [JournalReads.Reader] {
         if let fetch, fetch.number != nil, now >= fetch.deadline { self.fetch = nil }
         var expired: [JournalReads.Reader] = []
-        for (number, read) in reads where now >= min(read.deadline, read.retry) {
+        for number in reads.numbers {
+            guard let read = reads[number], now >= min(read.deadline, read.retry) else { continue }
             guard now < read.deadline else {
                 reads[number] = nil
                 expired.append(read.reader)
@@ -75,7 +73,7 @@ struct PeerQuestions: Sendable {
 
     /// Returns the reader that the answer is for, unless it is of no use.
     mutating func reader(of answer: JournalAnswer, _ number: UInt64, from peer: NodeID) -> JournalReads.Reader? {
-        guard answer == .missing || answer == .unavailable else { return reads.removeValue(forKey: number)?.reader }
+        guard answer == .missing || answer == .unavailable else { return reads.take(number)?.reader }
         if reads[number]?.lacking.contains(peer) == false { reads[number]?.lacking.append(peer) }
         return nil
     }
@@ -86,11 +84,11 @@ struct PeerQuestions: Sendable {
         into effects: inout [EngineEffect]
     ) -> Bool {
         guard !peers.isEmpty, reads.count < maxReads else { return false }
-        lastNumber &+= 1
+        let number = reads.newNumber()
         // It must end before the client takes this node for silent.
-        reads[lastNumber] = Read(reader: reader, question: question, deadline: now + 3 * interval, retry: now + Self.retryPause)
+        reads[number] = Read(reader: reader, question: question, deadline: now + 3 * interval, retry: now + Self.retryPause)
         // All at once, so that a silent one delays nothing.
-        for peer in peers { effects.append(.archive(.question(lastNumber, question), to: peer)) }
+        for peer in peers { effects.append(.archive(.question(number, question), to: peer)) }
         return true
     }
 
@@ -124,10 +122,10 @@ struct PeerQuestions: Sendable {
     }
 
     private mutating func ask(for next: Fetch, now: UInt64, into effects: inout [EngineEffect]) {
-        lastNumber &+= 1
+        let number = reads.newNumber()
         var next = next
-        (next.number, next.deadline) = (lastNumber, now + 10 * interval)
+        (next.number, next.deadline) = (number, now + 10 * interval)
         fetch = next
-        effects.append(.archive(.question(lastNumber, .copy(next.part, next.hole)), to: next.peer))
+        effects.append(.archive(.question(number, .copy(next.part, next.hole)), to: next.peer))
     }
 }

@@ -1,5 +1,4 @@
 import BoardRules
-import Consensus
 
 /// When this leader proposes the next step of a bulk operation, and how large it is.
 ///
@@ -13,8 +12,6 @@ struct BulkSteps: Sendable {
     /// Clients count as writing for this long after the last entry that was no step, in milliseconds.
     private static let quietAfter: UInt64 = 1000
 
-    /// The entry of the last step.
-    private var entry: LogIndex = 0
     /// The operation that the last step was for.
     private(set) var last: UInt64 = 0
     private var proposedAt: UInt64 = 0
@@ -22,16 +19,16 @@ struct BulkSteps: Sendable {
     private var busyAt: UInt64?
 
     /// The jobs that a step may change if it is proposed now; nil if it is too early for one. `now`: monotonic, in milliseconds.
-    mutating func nextChanges(applied: LogIndex, at now: UInt64, _ limits: BoardLimits) -> UInt32? {
-        guard applied >= entry else { return nil }
-        if busyAt == nil || applied > entry { busyAt = now }
+    /// `isAlone`: no entry has followed the last step.
+    mutating func nextChanges(isAlone: Bool, at now: UInt64, _ limits: BoardLimits) -> UInt32? {
+        if busyAt == nil || !isAlone { busyAt = now }
         guard let busyAt, now < busyAt + Self.quietAfter else { return UInt32(limits.bulkChanges) }
         return now >= proposedAt + Self.pause ? Self.changesBesideClients : nil
     }
 
-    mutating func proposed(_ operation: UInt64, in entry: LogIndex, at now: UInt64) {
-        // Clients have written something since the step before.
-        if entry > self.entry + 1 { busyAt = now }
-        (last, self.entry, proposedAt) = (operation, entry, now)
+    mutating func proposed(_ operation: UInt64, isAlone: Bool, at now: UInt64) {
+        if !isAlone { busyAt = now }
+        last = operation
+        proposedAt = now
     }
 }

@@ -4,25 +4,18 @@ import WireFormat
 
 /// Bulk operations: the leader proposes one step after another.
 extension Engine {
-    /// Whether this leader may propose a command of its own.
-    var mayProposeStep: Bool {
-        mayPropose && room.disk > .exhausted
-            && replica.log.lastIndex - replica.commit < settings.uncommittedBlocks
-    }
-
     /// Proposes the next step if an operation runs and it is time for one. Called once a turn, after the clients' writes.
     mutating func proposeBulkStep() {
         guard leader.term > 0, state.machine.runningBulkOperations > 0 else { return }
-        guard mayProposeStep,
-            let changes = leader.bulk.nextChanges(applied: state.index, at: turn.now.monotonic, state.machine.limits),
+        let isAlone = state.index == leader[.bulk]
+        guard mayPropose(for: .bulk),
+            let changes = leader.bulk.nextChanges(isAlone: isAlone, at: turn.now.monotonic, state.machine.limits),
             let operation = state.machine.nextBulk(
                 after: leader.bulk.last, at: JobTimestamp(milliseconds: Int64(clamping: replica.stamp())),
                 hasRoom: { room.memory.hasRoom(for: UInt64($0) * UInt64(changes), hasHeavyPins: hasHeavyPins($1)) })
         else { return }
-        leader.bulk.proposed(operation, in: replica.log.lastIndex + 1, at: turn.now.monotonic)
-        let step = SessionCommand(
-            session: 0, sequence: 0, acknowledgedBelow: 0, command: .stepBulk(operation, changes: changes))
-        drive(.propose(kind: .commands, payload: CommandCodec.encode([step]), commandCount: 1))
+        leader.bulk.proposed(operation, isAlone: replica.log.lastIndex == leader[.bulk], at: turn.now.monotonic)
+        propose([.stepBulk(operation, changes: changes)], for: .bulk)
     }
 
     /// Why a caller that is limited to `boards` can't cancel an operation. Other nodes than the leader only redirect, and the

@@ -6,8 +6,6 @@ import WireFormat
 struct StoredPurgeSteps: Sendable {
     /// Monotonic, in milliseconds; nil during a search.
     var due: UInt64? = 0
-    /// The entry of the last step.
-    var entry: LogIndex = 0
     /// The operation that the last search was for.
     var last: UInt64 = 0
     /// The position of the next event when it began.
@@ -17,8 +15,8 @@ struct StoredPurgeSteps: Sendable {
 extension Engine {
     /// Called on each tick of a leader.
     mutating func continueStoredPurge() {
-        guard let due = leader.storedPurges.due, turn.now.monotonic >= due, state.index >= leader.storedPurges.entry,
-            state.machine.runningBulkOperations > 0, mayProposeStep,
+        guard let due = leader.storedPurges.due, turn.now.monotonic >= due, state.machine.runningBulkOperations > 0,
+            mayPropose(for: .storedPurge),
             let (operation, position, limit) = state.machine.nextStoredPurge(
                 after: leader.storedPurges.last, at: JobTimestamp(milliseconds: Int64(clamping: replica.stamp())))
         else { return }
@@ -34,8 +32,9 @@ extension Engine {
     /// `jobs`: those at these positions that match, and `newest` the newest record of each one's id.
     mutating func propose(_ jobs: [FinishedJob], newest: [FinishedJob?], of operation: UInt64, in positions: Range<UInt64>) {
         leader.storedPurges.due = 0
-        guard mayProposeStep, let repeated = repeatedRuns(of: jobs, since: leader.storedPurges.start) else { return }
-        leader.storedPurges.entry = replica.log.lastIndex + 1
+        guard mayPropose(for: .storedPurge), let repeated = repeatedRuns(of: jobs, since: leader.storedPurges.start) else {
+            return
+        }
         var step = StoredPurgeStep(operation: operation, positions: positions, jobs: [])
         for (job, newest) in zip(jobs, newest) {
             if newest?.consumed == job.consumed, !repeated.contains(job.job.id) {
@@ -44,8 +43,7 @@ extension Engine {
                 step.earlierRuns.append(job.outline)
             }
         }
-        let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .stepStoredPurge(step))
-        drive(.propose(kind: .commands, payload: CommandCodec.encode([call]), commandCount: 1))
+        propose([.stepStoredPurge(step)], for: .storedPurge)
     }
 
     /// The ids that were consumed again from a position on, or are about to be. The board may forget such a run before the step

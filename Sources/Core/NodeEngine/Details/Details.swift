@@ -35,19 +35,14 @@ struct Details: Sendable {
 /// The reports that a node and its peers exchange.
 struct DetailsPeers: Sendable {
     private let interval: UInt64
-    /// Only looked up.
-    private var reports: [NodeID: (condition: DetailsCondition, at: UInt64)] = [:]
+    var reports: PeerReports<DetailsCondition>
     private var nextReport: UInt64 = 0
     /// Until then, this leader lets a member go although it may have the only copy of some details.
     var acceptsLossesUntil: UInt64 = 0
 
-    init(interval: UInt64) { self.interval = interval }
-
-    mutating func take(_ condition: DetailsCondition, from peer: NodeID, now: UInt64) { reports[peer] = (condition, now) }
-
-    /// Nil if the peer is silent.
-    func condition(of peer: NodeID, now: UInt64) -> DetailsCondition? {
-        reports[peer].flatMap { now <= $0.at + 3 * interval ? $0.condition : nil }
+    init(interval: UInt64) {
+        self.interval = interval
+        reports = PeerReports(interval: interval)
     }
 
     mutating func isReportDue(now: UInt64) -> Bool {

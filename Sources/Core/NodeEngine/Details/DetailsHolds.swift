@@ -6,8 +6,6 @@ import WireFormat
 struct DetailsHolds: Sendable {
     /// The answers to claims of such jobs. They are given once those claims have ended.
     var waiting: [(client: ClientReference, response: Response)] = []
-    /// The last entry with holds. No other is proposed until it is applied.
-    var entry: LogIndex = 0
     /// How far a pass has got through all jobs, and through the held ones; nil at the end.
     private var jobCursor: Int?
     private var heldCursor: UInt64?

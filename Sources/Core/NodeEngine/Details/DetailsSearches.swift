@@ -26,9 +26,7 @@ struct DetailsSearches: Sendable {
     /// In milliseconds: until the peers are asked beside the files, a peer counts as silent, a read fails, and a search is
     /// repeated. The last is long enough for the peers to report their archives.
     private let times: (slow: UInt64, silent: UInt64, failing: UInt64, pause: UInt64)
-    private var lastNumber: UInt64
-    /// Walked only in the order of their numbers.
-    private var running: [UInt64: DetailsSearch] = [:]
+    private var running: OpenQuestions<DetailsSearch>
     private var runningAnswers = (count: 0, bytes: 0)
     private var queued: Deque<DetailsSearch> = []
     private var ended: Deque<DetailsSearch> = []
@@ -45,13 +43,13 @@ struct DetailsSearches: Sendable {
         let timeout = settings.replica.electionTimeout
         limit = settings.details.unreadBytes / 2
         times = (timeout / 2, 4 * timeout, 10 * timeout, 3 * settings.archiveInterval)
-        lastNumber = mark >> 16
+        running = OpenQuestions(after: mark >> 16)
     }
 
     var isIdle: Bool { running.isEmpty && queued.isEmpty && ended.isEmpty }
 
     /// The lowest position at which a search began.
-    var firstPosition: UInt64? { (running.values.map(\.began.position) + queued.prefix(1).map(\.began.position)).min() }
+    var firstPosition: UInt64? { (running.numbers.compactMap { running[$0] } + queued.prefix(1)).map(\.began.position).min() }
 
     /// For how long the files have answered no read.
     func readDelay(now: UInt64) -> UInt64 { reads.isEmpty ? 0 : now - readingSince }
@@ -80,8 +78,8 @@ struct DetailsSearches: Sendable {
             answerBytes -= search.bytes
             ended.append(queued.removeFirst())
         }
-        for number in running.keys.sorted() {
-            guard var search = running.removeValue(forKey: number) else { continue }
+        for number in running.numbers {
+            guard var search = running.take(number) else { continue }
             guard goesOn(search, times.failing) else {
                 search.isLost = false
                 end(search)
@@ -99,7 +97,7 @@ struct DetailsSearches: Sendable {
     mutating func take(_ found: [LargeDetails]?, ofRead number: UInt64, _ context: Context, into effects: inout [EngineEffect]) {
         readingBytes -= reads.popFirst() ?? 0
         readingSince = context.now
-        guard var search = running.removeValue(forKey: number) else { return }
+        guard var search = running.take(number) else { return }
         search.take(found ?? [])
         search.attempt?.readingSince = nil
         if found == nil { search.attempt?.isInDoubt = true }
@@ -111,7 +109,7 @@ struct DetailsSearches: Sendable {
         _ found: [LargeDetails], _ number: UInt64, from peer: NodeID, position: UInt64, _ context: Context,
         into effects: inout [EngineEffect]
     ) {
-        guard var search = running.removeValue(forKey: number) else { return }
+        guard var search = running.take(number) else { return }
         search.take(found)
         if search.attempt?.asked?.peer == peer {
             search.attempt?.asked = nil
@@ -121,8 +119,7 @@ struct DetailsSearches: Sendable {
     }
 
     private mutating func start(_ search: DetailsSearch, _ context: Context, into effects: inout [EngineEffect]) {
-        lastNumber += 1
-        advance(search, lastNumber, context, into: &effects)
+        advance(search, running.newNumber(), context, into: &effects)
     }
 
     /// Takes the search as far as it can go now. Precondition: it is not in `running`.

@@ -174,7 +174,7 @@ extension Engine {
         switch message {
         case .report(let condition):
             guard detailsPeers.contains(peer) else { return }
-            details.peers.take(condition, from: peer, now: turn.now.monotonic)
+            details.peers.reports.take(condition, from: peer, now: turn.now.monotonic)
             details.keeping.take(condition, from: peer)
         case .question(let number, let references):
             details.isInUse = true
@@ -194,7 +194,7 @@ extension Engine {
 
     /// Nil for a silent peer.
     func condition(of node: NodeID) -> DetailsCondition? {
-        node == replica.id ? ownCondition : details.peers.condition(of: node, now: turn.now.monotonic)
+        node == replica.id ? ownCondition : details.peers.reports.fresh(of: node, now: turn.now.monotonic)
     }
 
     /// Whether a change of voters waits until this member has all details that another one has, or a silent one may.

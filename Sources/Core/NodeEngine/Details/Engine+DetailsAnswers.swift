@@ -6,21 +6,14 @@ import WireFormat
 extension Engine {
     /// Fills the answers from this offset on, and takes out those whose details aren't in memory. All answers pass here.
     mutating func fillDetails(from start: Int) {
-        var (waiting, kept) = ([(ClientReference, Response)](), start)
-        for offset in start..<effects.count {
-            if case .reply(let client, var response) = effects[offset], response.hasReferences {
-                response.changeJobs(details.cache.fill)
-                if !details.repair.lost.isEmpty, response.commandOutcome == nil { response.changeJobs(details.repair.markIfLost) }
-                guard !response.hasReferences else {
-                    waiting.append((client, response))
-                    continue
-                }
-                effects[offset] = .reply(client, response)
-            }
-            effects.swapAt(kept, offset)
-            kept += 1
+        var answers = exchange(&effects, with: [])
+        let waiting: [(ClientReference, Response)] = answers.takeAnswers(from: start) { response in
+            guard response.hasReferences else { return nil }
+            response.changeJobs(details.cache.fill)
+            if !details.repair.lost.isEmpty, response.commandOutcome == nil { response.changeJobs(details.repair.markIfLost) }
+            return response.hasReferences ? response : nil
         }
-        effects.removeLast(effects.count - kept)
+        effects = answers
         for (client, response) in waiting { search(for: response, client) }
     }
 
@@ -84,28 +77,19 @@ extension Engine {
                 holds += open
             }
         }
-        if mayProposeHolds { propose(Array(holds.prefix(BoardLimits.holds))) }
+        if mayPropose(for: .holds) { propose(Array(holds.prefix(BoardLimits.holds))) }
     }
 
     /// Called on each tick. Holds jobs before a worker meets them, and releases those whose details are back.
     mutating func sweepHolds() {
-        guard leader.term > 0 else { return details.holds.entry = 0 }
-        guard !details.repair.lost.isEmpty || state.machine.heldCount > 0, details.repair.isSettled, mayProposeHolds else {
-            return
-        }
+        guard !details.repair.lost.isEmpty || state.machine.heldCount > 0, details.repair.isSettled, mayPropose(for: .holds)
+        else { return }
         propose(
             details.holds.next(
                 lost: details.repair.lost, in: state.machine, now: turn.now.monotonic, pause: settings.archiveInterval))
     }
 
-    private var mayProposeHolds: Bool { mayProposeStep && state.index >= details.holds.entry }
-
-    private mutating func propose(_ holds: [JobHold]) {
-        guard !holds.isEmpty else { return }
-        details.holds.entry = replica.log.lastIndex + 1
-        let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .holdJobs(holds))
-        drive(.propose(kind: .commands, payload: CommandCodec.encode([call]), commandCount: 1))
-    }
+    private mutating func propose(_ holds: [JobHold]) { if !holds.isEmpty { propose([.holdJobs(holds)], for: .holds) } }
 
     // MARK: Slow disks
 

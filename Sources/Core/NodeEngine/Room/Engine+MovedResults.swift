@@ -15,16 +15,12 @@ extension Engine {
     /// Called once a turn while memory is crowded.
     mutating func proposeMoveWhenDue() {
         let now = turn.now.monotonic
-        guard mayProposeStep,
-            room.moves.isDue(applied: state.index, now: now, isOverLimit: room.memory.isOverLimit),
+        guard mayPropose(for: .resultMoves), leader.moves.isDue(now: now, isOverLimit: room.memory.isOverLimit),
             let wanted = room.memory.resultsToMove(used: countedBytes, leastOfResult: settings.leastMovedResult)
         else { return }
         let archived = archive.reliablePositions(archiveContext)
-        let jobs = room.moves.next(wanted, in: state.machine, archived: archived, now: now)
-        guard !jobs.isEmpty else { return }
-        room.moves.entry = replica.log.lastIndex + 1
-        let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .moveResults(jobs))
-        drive(.propose(kind: .commands, payload: CommandCodec.encode([call]), commandCount: 1))
+        let jobs = leader.moves.next(wanted, in: state.machine, archived: archived, now: now)
+        if !jobs.isEmpty { propose([.moveResults(jobs)], for: .resultMoves) }
     }
 
     /// To be called whenever the state has changed.
@@ -33,16 +29,10 @@ extension Engine {
         if state.machine.movedResultBytes > 0 { room.hasMovedResults = true }
     }
 
-    /// Takes the answers that lack a result out of the effects from this offset on, and has the archive searched for them. All
-    /// answers pass here, so no path can serve a job as if it had no result.
+    /// Has the archive searched for the results that the answers from this offset on lack. All answers pass here, so no path can
+    /// serve a job as if it had no result.
     mutating func fillAnswers(from start: Int) {
-        var offset = start
-        while offset < effects.count {
-            guard case .reply(let client, let response) = effects[offset], let answer = UnfilledAnswer(response) else {
-                offset += 1
-                continue
-            }
-            effects.remove(at: offset)
+        for (client, answer) in effects.takeAnswers(from: start, awaiting: { UnfilledAnswer($0) }) {
             perform(journal.fill(answer, client, journalContext))
         }
     }

@@ -25,7 +25,8 @@ extension Engine {
     /// Called twice a second while there are large details. A silent node doesn't count as having free space.
     mutating func reviewDisksForBacklog() {
         let snapshots = snapshotRoom
-        let budget = DiskBudget(newestBytes: snapshots.newestBytes, deferredBytes: snapshots.deferredBytes, limit: snapshots.limit)
+        let budget = DiskBudget(
+            newestBytes: snapshots.newestBytes, deferredBytes: snapshots.deferredBytes, limit: snapshots.limit)
         let needed = budget.forLargePosts(margin: settings.details.freeBytes)
         room.backlog.measure(freeBytes: report.disk.freeBytes, needed: needed)
         let haveSpace = !room.backlog.isNearlyFull && replica.configuration.isQuorum { condition(of: $0)?.isNearlyFull == false }

@@ -1,5 +1,4 @@
 import BoardState
-import Consensus
 
 /// Decides which results leave a memory that is nearly full. Only a leader uses it.
 struct ResultMoves: Sendable {
@@ -9,12 +8,10 @@ struct ResultMoves: Sendable {
     private var search = ResultSearch()
     private var exhaustedAt: UInt64?
     private var nextRestart: UInt64 = 0
-    /// The last move that was proposed. No other is proposed until it is applied.
-    var entry: LogIndex = 0
 
     /// A burst that has taken the state beyond the limit can't wait for the pause.
-    func isDue(applied: LogIndex, now: UInt64, isOverLimit: Bool) -> Bool {
-        applied >= entry && exhaustedAt.map { now >= $0 + (isOverLimit ? 1 : Self.pauses.look) } ?? true
+    func isDue(now: UInt64, isOverLimit: Bool) -> Bool {
+        exhaustedAt.map { now >= $0 + (isOverLimit ? 1 : Self.pauses.look) } ?? true
     }
 
     /// `archived`: the positions whose jobs the archive has.

@@ -20,7 +20,6 @@ struct Room: Sendable {
     var disk = DiskHeadroom.ample
     var memory = MemoryHeadroom()
     var backlog = BacklogHeadroom()
-    var moves = ResultMoves()
     /// This process has seen a job whose result has moved. An answer that waits may have one long after the job has gone.
     var hasMovedResults = false
     private var reportedReadOnly = false
@@ -39,12 +38,6 @@ struct Room: Sendable {
         }
         guard !command.newJobs.isEmpty else { return nil }
         return JobboardError(.readOnly, "\(fullDisk) full; posts are refused until space is freed")
-    }
-
-    /// This node no longer leads.
-    mutating func loseLeadership() {
-        memory.nothingIsInFlight()
-        moves = ResultMoves()
     }
 
     // MARK: Freeing

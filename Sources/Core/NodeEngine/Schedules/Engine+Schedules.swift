@@ -12,20 +12,17 @@ extension Engine {
 
     /// Called once a turn. While disks or memory are short, runs wait like other posts, and are then late.
     mutating func proposeScheduleSteps() {
-        guard leader.term > 0, let due = state.machine.nextScheduleTime, leader.schedules.entry <= state.index else { return }
+        guard leader.term > 0, let due = state.machine.nextScheduleTime else { return }
         let now = JobTimestamp(milliseconds: Int64(clamping: replica.stamp()))
-        guard due <= now, turn.now.monotonic >= leader.schedules.pausedUntil, mayProposeStep, !room.disk.isShort else {
-            return
-        }
+        guard due <= now, turn.now.monotonic >= leader.schedules.pausedUntil, mayPropose(for: .schedules), !room.disk.isShort
+        else { return }
         if leader.schedules.planner == nil || turn.now.monotonic >= leader.schedules.since + ScheduleSteps.refreshAfter {
             leader.schedules = ScheduleSteps(
                 planner: SchedulePlanner(timeZoneFile: settings.timeZoneFile), since: turn.now.monotonic)
         }
         let steps = dueSteps(at: now)
         guard !steps.isEmpty else { return leader.schedules.pausedUntil = turn.now.monotonic + 100 }
-        leader.schedules.entry = replica.log.lastIndex + 1
-        let calls = steps.map { SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .stepSchedule($0)) }
-        drive(.propose(kind: .commands, payload: CommandCodec.encode(calls), commandCount: UInt32(calls.count)))
+        propose(steps.map { .stepSchedule($0) }, for: .schedules)
     }
 
     private mutating func dueSteps(at now: JobTimestamp) -> [ScheduleStep] {

@@ -1,5 +1,3 @@
-import Consensus
-
 /// What a leader keeps to fire schedules. Nothing of it needs to survive the leader: how far a schedule has come is in the state.
 struct ScheduleSteps: Sendable {
     /// The most steps, and about the most runs, in one entry.
@@ -7,8 +5,6 @@ struct ScheduleSteps: Sendable {
     /// After this long, time zone files are read again; in milliseconds.
     static let refreshAfter: UInt64 = 60_000
 
-    /// The entry of the last steps. One is in flight at a time.
-    var entry: LogIndex = 0
     var planner: SchedulePlanner?
     /// When the planner was made, in monotonic milliseconds.
     var since: UInt64 = 0

@@ -36,16 +36,10 @@ extension Engine {
     mutating func expireSilentSessions() {
         guard mayPropose else { return leader.heartbeats.interrupt() }
         leader.heartbeats.tick(at: turn.now.monotonic, in: state.machine)
-        guard room.disk > .exhausted, replica.log.lastIndex - replica.commit < settings.uncommittedBlocks else { return }
+        guard mayPropose(for: .sessionExpiry) else { return }
         let silent = leader.heartbeats.silentSessions(
-            at: turn.now.monotonic, in: state.machine, applied: state.index, slots: settings.watchedSessions,
-            claims: settings.claimedJobs)
-        guard !silent.isEmpty else { return }
-        leader.heartbeats.proposed(in: replica.log.lastIndex + 1)
-        let calls = silent.map {
-            SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .expireSession($0))
-        }
-        drive(.propose(kind: .commands, payload: CommandCodec.encode(calls), commandCount: UInt32(calls.count)))
+            at: turn.now.monotonic, in: state.machine, slots: settings.watchedSessions, claims: settings.claimedJobs)
+        if !silent.isEmpty { propose(silent.map { .expireSession($0) }, for: .sessionExpiry) }
     }
 
     /// A page of the sessions, with what this node knows of their silence if it leads.

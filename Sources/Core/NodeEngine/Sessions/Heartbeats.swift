@@ -1,5 +1,4 @@
 import BoardState
-import Consensus
 
 /// When this leader last heard of each session that owns claims, and which of them it has proposed to end.
 ///
@@ -22,8 +21,6 @@ struct Heartbeats: Sendable {
     private var lastTick: UInt64?
     /// The slot with which the next tick begins.
     private var next = 0
-    /// The entry that ends the sessions that were silent last. No other is proposed until it is applied.
-    private var proposed: LogIndex = 0
 
     /// Clients can't be heard at present.
     mutating func interrupt() { lastTick = nil }
@@ -57,10 +54,8 @@ struct Heartbeats: Sendable {
 
     /// The sessions that were silent for their time to live. Looks at no more than `slots` of them, and those that it returns own
     /// about `claims` claims at most; later calls return the others.
-    mutating func silentSessions(
-        at now: UInt64, in machine: borrowing BoardMachine, applied: LogIndex, slots: Int, claims: Int
-    ) -> [UInt64] {
-        guard machine.owningSessionCount > 0, applied >= proposed else { return [] }
+    mutating func silentSessions(at now: UInt64, in machine: borrowing BoardMachine, slots: Int, claims: Int) -> [UInt64] {
+        guard machine.owningSessionCount > 0 else { return [] }
         var silent: [UInt64] = []
         var owned = 0
         for _ in 0..<min(slots, machine.owningSessionSlots) where owned < claims {
@@ -79,7 +74,4 @@ struct Heartbeats: Sendable {
         }
         return silent
     }
-
-    /// The end of these sessions is in this entry.
-    mutating func proposed(in index: LogIndex) { proposed = index }
 }

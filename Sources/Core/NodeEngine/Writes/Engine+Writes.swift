@@ -157,7 +157,7 @@ extension Engine {
         let unknown = JobboardError(
             .unavailable, "the leader changed before the request was committed; retry to learn the outcome", outcome: .unknown)
         for client in ended.proposed { effects.append(.reply(client, .failed(unknown))) }
-        room.loseLeadership()
+        room.memory.nothingIsInFlight()
         for read in reads.endRepeated() where reads.finish(read) { redirectToLeader(read.client) }
         for client in ended.waiting { redirectToLeader(client) }
     }

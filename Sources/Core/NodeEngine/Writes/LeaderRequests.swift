@@ -4,6 +4,11 @@ import Consensus
 /// The requests that a node handles as leader: the writes and claims that it has accepted, and those that it has answered without
 /// a log entry. Empty while the node does not lead.
 struct LeaderRequests: Sendable {
+    /// What a leader logs of its own accord. Each duty has one entry in flight at a time.
+    enum Duty: Int, CaseIterable, Sendable {
+        case bulk, storedPurge, schedules, archivePlan, resultMoves, holds, sessionExpiry, testClock
+    }
+
     /// The term that this node leads; 0 while it does not.
     private(set) var term: Term = 0
     var writes: PendingWrites
@@ -13,8 +18,9 @@ struct LeaderRequests: Sendable {
     var bulk = BulkSteps()
     var storedPurges = StoredPurgeSteps()
     var schedules = ScheduleSteps()
-    /// The last entry that it has proposed for the archive.
-    var archiveEntry: LogIndex = 0
+    var moves = ResultMoves()
+    /// By duty: the last entry that was proposed for it.
+    private var entries: [LogIndex] = Duty.allCases.map { _ in 0 }
 
     /// Whose requests ended with the leadership, in the order in which they are told.
     struct Ended {
@@ -31,6 +37,11 @@ struct LeaderRequests: Sendable {
         claims = ClaimQueue(settings)
     }
 
+    subscript(duty: Duty) -> LogIndex {
+        get { entries[duty.rawValue] }
+        set { entries[duty.rawValue] = newValue }
+    }
+
     mutating func lead(_ term: Term) { self.term = term }
 
     /// This node does not lead, or no longer.
@@ -40,7 +51,8 @@ struct LeaderRequests: Sendable {
         heartbeats = Heartbeats()
         (bulk, storedPurges) = (BulkSteps(), StoredPurgeSteps())
         schedules = ScheduleSteps()
-        archiveEntry = 0
+        moves = ResultMoves()
+        for duty in Duty.allCases { self[duty] = 0 }
         let (unproposed, proposed) = writes.loseLeadership()
         var ended = Ended()
         for write in unproposed { ended.unproposed += clients(of: write) }

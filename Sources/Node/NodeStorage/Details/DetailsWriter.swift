@@ -27,7 +27,9 @@ final class DetailsWriter {
         store = try DetailsStore(on: disk, cluster: cluster, maxFileBytes: settings.fileBytes) { [catalog] file in
             catalog.with { $0.add(file) }
         }
-        (self.disk, batchBytes, pairingBytes) = (disk, settings.batchBytes, DiskBudget.forSecondCopies(margin: settings.freeBytes))
+        (self.disk, batchBytes, pairingBytes) = (
+            disk, settings.batchBytes, DiskBudget.forSecondCopies(margin: settings.freeBytes)
+        )
         reservedBytes = settings.reservedBytes
         unpaired = Set(catalog.files.map(\.number))
     }
