@@ -54,7 +54,7 @@ import Testing
             "election_timeout_ms": "\(read.electionTimeoutMilliseconds)",
             "segment_bytes": "\(read.segmentBytes)",
             "journal_bytes": "\(read.journal.bytes)",
-            "finished_bytes": "journal_bytes",
+            "finished_bytes": "a tenth of the disk, or `journal_bytes` if that is set",
             "journal_days": "\(read.journal.days)",
             "memory_bytes": read.room.memoryBytes?.description ?? memory,
             "backlog_bytes": read.room.backlogBytes?.description ?? "no limit, or a part of `memory_bytes` if that is set",

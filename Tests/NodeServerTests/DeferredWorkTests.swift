@@ -35,7 +35,7 @@ import WireFormat
             folder: folder, settings: settings, logger: logger, report: { _ in }, send: { _, _ in })
         let backups = BackupServer(
             loop: loop, folder: folder, version: "", reserveBytes: 0, details: recovery.details.catalog, logger: logger,
-            reply: { _, _ in })
+            ask: { _ in }, reply: { _, _ in })
         let details = try DetailsWorker(recovery.details, folder: folder, cluster: 0, report: { _ in }, failed: { _ in })
         let context = PeerContext(
             cluster: "c", own: NodeID(1), membership: Membership(voters: [1]), secret: ClusterSecret("s", cluster: "c"), epoch: 1)

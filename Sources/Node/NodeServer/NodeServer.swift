@@ -108,12 +108,7 @@ package final class NodeServer: Service {
             log: recovered.log, lastIndex: recovered.lastIndex, repairs: recovered.repairs, folder: dataFolder,
             logger: logger, report: { relay.pass($0) },
             send: { relay.send($1, to: $0) }, noted: { relay.noted($0, $1) }, failed: { ending.yield(.broken($0)) })
-        let journal = recovered.journal.map {
-            JournalWorker(
-                $0, folder: dataFolder, maxBytes: configuration.journal.bytes,
-                finishedBytes: configuration.finishedOptions?.maxBytes ?? 0, logger: logger
-            ) { relay.pass($0) }
-        }
+        let journal = recovered.journal.map { JournalWorker($0, folder: dataFolder, logger: logger) { relay.pass($0) } }
         let (snapshots, details): (SnapshotWorker, DetailsWorker)
         do {
             details = try DetailsWorker(
@@ -127,7 +122,7 @@ package final class NodeServer: Service {
         }
         let backups = BackupServer(
             loop: loop, folder: dataFolder, version: context.version, reserveBytes: 4 * configuration.segmentBytes,
-            details: recovered.details.catalog, logger: logger, reply: { relay.reply($1, to: $0) })
+            details: recovered.details.catalog, logger: logger, ask: { relay.pass($0) }, reply: { relay.reply($1, to: $0) })
         let storage = StorageWorkers(
             disk: disk, snapshots: snapshots, journal: journal, details: details, backups: backups, settings: recovered.settings)
         let node = EngineLoop(

@@ -26,6 +26,8 @@ package struct ArchiveOrders: Sendable {
     package let ends: PerPart<UInt64>
     /// The first positions that the cluster keeps.
     package let firsts: PerPart<UInt64>
+    /// What a limit that the cluster file doesn't set must be at least, in bytes.
+    package let inheritedBytes: PerPart<UInt64>
     package let expendable: PerPart<Expendable>
     /// The current log time, and the time of the last event.
     package let time: UInt64

@@ -89,6 +89,7 @@ struct ArchiveReplicator: Sendable {
         }
         let orders = ArchiveOrders(
             ends: context.ends, firsts: PerPart { context.plans[$0]?.first ?? 0 },
+            inheritedBytes: PerPart { context.plans[$0]?.inheritedBytes(of: reports.id, in: context.configuration) ?? 0 },
             expendable: PerPart { reports.expendable($0, context) }, time: context.time, lastEvent: context.lastEvent,
             isFetching: questions.isFetching, erasure: erasure.takeOrders(context, hidden: hidden),
             allowsFastChecksums: context.format.has(.fastChecksums) && context.isFormatDurable)

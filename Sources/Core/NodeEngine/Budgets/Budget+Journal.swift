@@ -14,8 +14,8 @@ extension Budget {
     package static let finishedBytes = Budget(
         "finished_bytes", per: .node, 1 << 30, .bytes,
         meaning:
-            "Size of the finished jobs on disk (`finished_bytes` in the cluster file). `refused` counts how often "
-            + "a file could not be read or written.",
+            "Size of the finished jobs on disk (`finished_bytes` in the cluster file; by default a tenth of the disk if that is "
+            + "more). `refused` counts how often a file could not be read or written.",
         whenExceeded: "The oldest jobs are removed.")
 
     package static let pinnedJobs = Budget(

@@ -12,6 +12,8 @@ struct DetailsSearch: Sendable {
         case repair(round: UInt64)
         /// A peer's question with its number. Only the files are searched.
         case question(NodeID, UInt64)
+        /// For `DetailsLoan`, with the number of details that were asked for.
+        case backup(UInt64, count: Int)
     }
 
     /// One pass over the files and the peers.

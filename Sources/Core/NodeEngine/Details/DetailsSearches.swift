@@ -146,7 +146,7 @@ struct DetailsSearches: Sendable {
             case .question:
                 search.isLost = !attempt.isInDoubt
                 return end(search)
-            case .repair: return end(search)
+            case .repair, .backup: return end(search)
             case .answer: if isLost || search.isForRead { return end(search) }
             // A peer may have archived the job without ever writing its details, and its next report will say so.
             case .pages: if isLost, wasLost || context.peers.isEmpty { return end(search) }

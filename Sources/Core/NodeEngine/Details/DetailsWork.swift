@@ -15,6 +15,8 @@ package enum DetailsWork: Sendable {
     case audit(UInt64, BoardMachine, except: Set<UInt64>)
     /// `tended` answers.
     case tend(DetailsOrders)
+    /// Not for the files: it answers `wantedForBackup`.
+    case lend(DetailsLoan)
 }
 
 /// What a round of upkeep goes by.
@@ -59,4 +61,6 @@ package enum DetailsReport: Sendable, Equatable {
     case tended(DetailsProgress)
     /// A record was found damaged or missing.
     case damaged(reason: String)
+    /// A backup needs these, and the files lack them. `lend` answers with the same number.
+    case wantedForBackup(UInt64, [DetailsReference])
 }

@@ -78,6 +78,7 @@ extension Engine {
         case .read(let number, let found): details.searches.take(found, ofRead: number, searchContext, into: &effects)
         case .audited(let round, let lacking): details.repair.audited(round, lacking: lacking)
         case .tended(let progress): details.upkeep.endRound(progress, next: turn.now.monotonic + settings.archiveInterval)
+        case .wantedForBackup(let number, let references): searchForBackup(references, number)
         case .damaged(let reason):
             details.repair.suspect()
             effects.append(.notice(.details(.damaged(reason: reason))))
@@ -138,6 +139,7 @@ extension Engine {
                 details.repair.fetched(round, found: found.map(\.key), lost: lost, haveAllDenied: haveAllDenied)
                 noteFetchedDetails()
                 advanceRepair()
+            case .backup(let number, let count): lend(search.foundDetails, of: count, number)
             case .question(let peer, let number):
                 // To say that they are lacking would be wrong while the files can't be read.
                 guard search.open.isEmpty || search.isLost else { continue }

@@ -80,8 +80,6 @@ extension Engine {
             perform(journal.startBackup(of: part, in: positions, read.client, journalContext))
         case .query(.backup(.start)) where settings.hasTestClock:
             reply(.failed(JobboardError(.unsupported, "a node with a test clock can't be backed up")), to: read.client)
-        case .query(.backup(.start)) where !details.repair.isSettled:
-            reply(.failed(JobboardError(.unavailable, "this node is still copying the details of jobs")), to: read.client)
         case .query(.backup(let step)):
             if case .read(_, _, let bytes) = step { turn.bytes -= min(Int(bytes), BackupStep.maxPieceBytes) }
             effects.append(.backup(read.client, step, stored: replica.log.summary(at: min(state.index, replica.durableIndex))))

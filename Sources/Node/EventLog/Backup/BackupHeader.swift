@@ -37,7 +37,7 @@ package struct BackupHeader: Sendable, Equatable {
     package var hasArchive = false
     /// The records of large details follow the snapshot.
     package var hasDetails = false
-    /// The number of those that the snapshot names, and the node lacked.
+    /// The number of those that the snapshot names, and the backup lacks. A running node counts only what is still needed.
     package var lackingDetails: UInt32 = 0
 
     package var format: UInt32 { hasDetails ? 3 : hasArchive ? 2 : 1 }

@@ -22,7 +22,7 @@ package final class EventJournal {
 
     package let disk: any Disk
     let cluster: UInt64
-    package let options: JournalOptions
+    package internal(set) var options: JournalOptions
     let reader: Reader
     /// In order of their positions. Blocks are appended to the last one.
     var segments: [JournalSegment] = []

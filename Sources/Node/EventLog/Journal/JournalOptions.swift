@@ -14,6 +14,8 @@ package struct JournalOptions: Sendable, Equatable {
 
     /// The maximum size of all files, in bytes.
     package var maxBytes: UInt64
+    /// Set if the limit is a default. The cluster may have a higher one, so `maxBytes` is only a ceiling until `inheritLimit`.
+    package var defaultBytes: UInt64?
     /// How long events are kept, in milliseconds of log time.
     package var maxAge: UInt64
     /// Free space that the journal leaves to the log, in bytes. Room for the next snapshots is left in addition.
@@ -30,7 +32,7 @@ package struct JournalOptions: Sendable, Equatable {
     }
 
     /// A file ends at this size. The oldest file is removed as a whole, which is at most a sixteenth of the journal.
-    var segmentBytes: UInt64 { min(max(maxBytes / 64, 4 << 10), maxSegmentBytes) }
+    var segmentBytes: UInt64 { min(max((defaultBytes ?? maxBytes) / 64, 4 << 10), maxSegmentBytes) }
     /// What the last file and its index may still take.
     var reservedBytes: UInt64 { segmentBytes + segmentBytes / 4 + UInt64(JournalIndexPage.byteCount) }
     /// A file ends when its first event is this old.

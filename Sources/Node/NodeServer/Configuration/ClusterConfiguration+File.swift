@@ -42,11 +42,14 @@ extension ClusterConfiguration {
         configuration.electionTimeoutMilliseconds = try section.number("election_timeout_ms", in: 50...60_000, otherwise: 500)
         configuration.snapshotBytes = try section.number("snapshot_bytes", in: 64 << 10...1 << 40, otherwise: 64 << 20)
         configuration.segmentBytes = try section.number("segment_bytes", in: 8 << 20...1 << 30, otherwise: 64 << 20)
-        configuration.journal.bytes = try section.number("journal_bytes", in: 0...1 << 38, otherwise: configuration.journal.bytes)
+        let sizes = 0...Journal.mostBytes
+        configuration.journal.hasDefaultBytes = !section.has("journal_bytes")
+        configuration.journal.hasDefaultFinishedBytes = !section.has("journal_bytes") && !section.has("finished_bytes")
+        configuration.journal.bytes = try section.number("journal_bytes", in: sizes, otherwise: configuration.journal.bytes)
         guard configuration.journal.bytes == 0 || configuration.journal.bytes >= 1 << 20 else {
             throw ConfigurationError("\"journal_bytes\" must be 0 or at least 1048576")
         }
-        let finished = try section.number("finished_bytes", in: 0...1 << 38, otherwise: configuration.journal.bytes)
+        let finished = try section.number("finished_bytes", in: sizes, otherwise: configuration.journal.bytes)
         guard finished == 0 || finished >= 1 << 20 else {
             throw ConfigurationError("\"finished_bytes\" must be 0 or at least 1048576")
         }

@@ -124,13 +124,16 @@ package struct ClusterConfiguration: Sendable, Equatable {
     /// Nil if the node is to keep no event journal. The log needs space for its next segments.
     package var journalOptions: JournalOptions? {
         guard journal.bytes > 0 else { return nil }
-        return JournalOptions(maxBytes: journal.bytes, maxAge: journal.days * 86_400_000, freeBytes: 4 * segmentBytes)
+        var options = JournalOptions(maxBytes: journal.bytes, maxAge: journal.days * 86_400_000, freeBytes: 4 * segmentBytes)
+        if journal.hasDefaultBytes { (options.maxBytes, options.defaultBytes) = (Journal.mostBytes, journal.bytes) }
+        return options
     }
 
     /// Nil if the node is to store no finished jobs. On a full disk they give way before the events do.
     package var finishedOptions: JournalOptions? {
         guard var options = journalOptions, journal.finishedBytes > 0 else { return nil }
-        (options.maxBytes, options.freeBytes) = (journal.finishedBytes, 2 * options.freeBytes)
+        options.freeBytes *= 2
+        if !journal.hasDefaultFinishedBytes { (options.maxBytes, options.defaultBytes) = (journal.finishedBytes, nil) }
         return options
     }
 
@@ -181,10 +184,15 @@ extension ClusterConfiguration {
 
     /// What a node keeps on disk of the past.
     package struct Journal: Sendable, Equatable {
+        static let mostBytes: UInt64 = 1 << 38
+
         /// For old events; 0 for no event journal.
         package var bytes = UInt64(Budget.journalBytes.limit)
         /// For finished jobs, which need the event journal.
         package var finishedBytes = UInt64(Budget.finishedBytes.limit)
         package var days: UInt64 = 30
+        /// The file doesn't decide that size, which is then only the least.
+        var hasDefaultBytes = true
+        var hasDefaultFinishedBytes = true
     }
 }

@@ -69,8 +69,11 @@ struct FileSection {
         return number
     }
 
+    /// Whether the key is there, and has not been read.
+    func has(_ key: String) -> Bool { rest.contains { $0.name == key } }
+
     mutating func port(_ key: String, isOptional: Bool = false) throws(ConfigurationError) -> Int? {
-        if isOptional, !rest.contains(where: { $0.name == key }) { return nil }
+        if isOptional, !has(key) { return nil }
         return Int(try number(key, in: 1...65_535))
     }
 

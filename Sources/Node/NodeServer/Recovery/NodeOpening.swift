@@ -34,7 +34,7 @@ enum NodeOpening {
             let journal = try configuration.journalOptions.map {
                 try JournalService(
                     on: try PosixDisk(path: folder, access: .journal), cluster: configuration.cluster, options: $0,
-                    finished: configuration.finishedOptions)
+                    finished: configuration.finishedOptions(in: folder))
             }
             // At once: after a repair the journal is opened again, and the files that were removed now are not found then.
             report(badFiles: journal?.notes ?? [], logger)

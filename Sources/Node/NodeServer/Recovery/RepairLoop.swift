@@ -238,6 +238,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
 
 extension ClusterConfiguration {
     /// A status with only this node's limits. A change of members compares them before the node has joined.
+    /// A default counts with its ceiling, since the node will inherit the limit of the one that it replaces.
     var archiveLimits: ArchiveStatus {
         var status = ArchiveStatus()
         for (part, options) in [(ArchivePart.events, journalOptions), (.finished, finishedOptions)] {

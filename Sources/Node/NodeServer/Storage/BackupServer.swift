@@ -36,6 +36,7 @@ final class BackupServer: @unchecked Sendable {
     let version: String
     private let reserveBytes: UInt64
     private let details: SharedCatalog
+    let borrower: DetailsBorrower
     private let logger: Logger
     private let reply: @Sendable (ClientReference, Response) -> Void
     private var backups: [UInt64: Backup] = [:]
@@ -44,16 +45,17 @@ final class BackupServer: @unchecked Sendable {
     /// See `NodeStatus.lastBackup`.
     private(set) var lastStored: UInt64
 
-    /// `reserveBytes`: with less free space, backups don't hold the log.
+    /// `reserveBytes`: with less free space, backups don't hold the log. `ask` is called on any thread.
     init(
         loop: any EventLoop, folder: String, version: String, reserveBytes: UInt64, details: SharedCatalog, logger: Logger,
-        reply: @escaping @Sendable (ClientReference, Response) -> Void
+        ask: @escaping @Sendable (EngineInput) -> Void, reply: @escaping @Sendable (ClientReference, Response) -> Void
     ) {
         self.loop = loop
         self.folder = folder
         self.version = version
         self.reserveBytes = reserveBytes
         (self.details, self.logger, self.reply) = (details, logger, reply)
+        borrower = DetailsBorrower(ask: ask)
         lastStored = (try? PosixDisk(path: folder, access: .reader)).map { LastBackup.read(on: $0) } ?? 0
     }
 
@@ -106,12 +108,12 @@ final class BackupServer: @unchecked Sendable {
             close(idle.key)
         }
         backups[id] = Backup(files: BackupFiles())
-        work(on: id) { [folder, version, details] files in
+        work(on: id) { [folder, version, details, borrower] files in
             let disk = try PosixDisk(path: folder, access: .reader)
             let time = EngineLoop.now().wall
             let source = try BackupSource(
                 on: disk, end: .entry(stored), fromOldest: fromOldest, withArchive: withArchive, version: version, time: time
-            ) { snapshot throws(EventLogError) in try .named(by: snapshot, in: details, on: disk) }
+            ) { snapshot throws(EventLogError) in try .named(by: snapshot, in: details, on: disk, borrow: borrower.borrow) }
             files.open = (disk, source)
             return []
         }
@@ -184,7 +186,10 @@ final class BackupServer: @unchecked Sendable {
     }
 
     /// To be called from any thread before the loop ends. The queue is not awaited, since it never writes the log.
-    func stop() { isStopped.withLock { $0 = true } }
+    func stop() {
+        isStopped.withLock { $0 = true }
+        borrower.stop()
+    }
 }
 
 /// The open files of one backup. `@unchecked`: used on the server's queue only.

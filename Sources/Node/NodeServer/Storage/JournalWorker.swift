@@ -35,18 +35,15 @@ final class JournalWorker: @unchecked Sendable {
     private let short = NIOLockedValueBox([ArchivePart]())
 
     /// `report` is called on any thread.
-    init(
-        _ service: JournalService, folder: String, maxBytes: UInt64, finishedBytes: UInt64 = 0, logger: Logger,
-        report: @escaping @Sendable (EngineInput) -> Void
-    ) {
+    init(_ service: JournalService, folder: String, logger: Logger, report: @escaping @Sendable (EngineInput) -> Void) {
         self.service = service
         self.folder = folder
         self.logger = logger
         self.report = report
         let events = BudgetReading(
-            name: Budget.journalBytes.name, used: service.bytes, limit: maxBytes, refused: service.failures)
+            name: Budget.journalBytes.name, used: service.bytes, limit: service.limit(of: .events), refused: service.failures)
         size = NIOLockedValueBox(
-            (events, BudgetReading(name: Budget.finishedBytes.name, used: 0, limit: finishedBytes, refused: 0)))
+            (events, BudgetReading(name: Budget.finishedBytes.name, used: 0, limit: service.limit(of: .finished), refused: 0)))
     }
 
     /// Tells the engine how far the journal reaches back.
@@ -140,6 +137,7 @@ final class JournalWorker: @unchecked Sendable {
     private func tell() {
         size.withLockedValue { size in
             (size.events.used, size.events.refused) = (service.bytes, service.failures)
+            (size.events.limit, size.finished.limit) = (service.limit(of: .events), service.limit(of: .finished))
             size.finished.used = service.finished?.bytes ?? 0
             size.finished.refused = service.finished?.failures ?? 0
         }

@@ -63,6 +63,7 @@ struct StorageWorkers {
         case .details(.tend(var orders)) where backups.holdsLog:
             orders.collectsThrough = nil
             details.carryOut(.tend(orders))
+        case .details(.lend(let loan)): backups.borrower.take(loan)
         case .details(let work): details.carryOut(work)
         case .openSnapshot(let snapshot, let table): snapshots.open(snapshot, table: table)
         case .storeChunk(let snapshot, let number, let bytes): snapshots.put(snapshot, number: number, bytes)

@@ -11,6 +11,9 @@ extension JournalService {
 
     package func held(_ part: ArchivePart) -> RangeSet<UInt64> { part == .events ? journal.held : finished?.held ?? RangeSet() }
 
+    /// In bytes; 0 if the node doesn't store the part.
+    package func limit(of part: ArchivePart) -> UInt64 { files(of: part)?.limit ?? 0 }
+
     /// The node drops its oldest files of this part because the disk is nearly full.
     package func isShort(_ part: ArchivePart) -> Bool { files(of: part)?.isShort ?? false }
 
@@ -27,6 +30,7 @@ extension JournalService {
         // Finished jobs give way before events do.
         for part in ArchivePart.allCases.reversed() {
             guard let files = files(of: part) else { continue }
+            files.inheritLimit(orders.inheritedBytes[part])
             files.retryDamaged()
             do throws(EventLogError) {
                 if try tend(files, of: part, orders) { progress.hasMore = true }

@@ -1,16 +1,23 @@
 package import BoardRules
-import Consensus
+package import Consensus
 package import EventLog
-import NodeEngine
+package import NodeEngine
 
 extension BackupDetails {
-    /// For a running node. It leaves out what that lacks: lost details, and after damage those of jobs that have ended.
+    /// Asks a running node for details, and waits for its answer.
+    package typealias Borrowing = ([DetailsReference]) throws(EventLogError) -> DetailsLoan
+
+    /// For a running node. It leaves out what no reachable member has, which counts as lacking if a job still needs it.
     package static func named(
-        by snapshot: SnapshotFile, in catalog: SharedCatalog, on disk: any Disk, limits: BoardLimits = BoardLimits()
+        by snapshot: SnapshotFile, in catalog: SharedCatalog, on disk: any Disk, borrow: @escaping Borrowing
     ) throws(EventLogError) -> BackupDetails? {
-        guard catalog.with({ $0.catalog.count > 0 || $0.collectedThrough > 0 }) else { return nil }
-        let named = try NamedDetails(in: snapshot, limits: limits)
-        let details = BackupDetails(named.keys, in: catalog, on: disk, cluster: snapshot.contents.cluster)
+        guard try snapshot.format() >= .six else { return nil }
+        var unfiled: [DetailsReference] = []
+        let named = try NamedDetails(in: snapshot, limits: BoardLimits()) { references in
+            unfiled = references.filter { catalog.copies(of: $0.key).isEmpty }
+        }
+        let borrowed = try BorrowedDetails(unfiled, borrow: borrow)
+        let details = BackupDetails(named.keys, in: catalog, on: disk, cluster: snapshot.contents.cluster, borrowed: borrowed)
         guard named.keys.isEmpty || catalog.with(\.collectedThrough) <= named.position else {
             throw EventLogError(.missing, "the snapshot was replaced while the backup began")
         }
@@ -30,18 +37,23 @@ extension BackupDetails {
         return BackupDetails(keys, in: catalog, on: disk, cluster: cluster)
     }
 
-    private init?(_ keys: [UInt64], in catalog: SharedCatalog, on disk: any Disk, cluster: UInt64) {
+    private init?(
+        _ keys: [UInt64], in catalog: SharedCatalog, on disk: any Disk, cluster: UInt64, borrowed: BorrowedDetails? = nil
+    ) {
         guard !keys.isEmpty else { return nil }
-        var (rest, bytes) = (ArraySlice<UInt64>(), 0 as UInt64)
+        var (rest, bytes, lacking, borrowed) = (ArraySlice<UInt64>(), 0 as UInt64, 0, borrowed)
         for key in keys {
-            guard let copy = catalog.copies(of: key).first else { continue }
-            rest.append(key)
-            bytes += UInt64(copy.recordBytes)
+            if let size = borrowed?.sizes[key] ?? catalog.copies(of: key).first?.recordBytes {
+                rest.append(key)
+                bytes += UInt64(size)
+            } else if borrowed?.unneeded.contains(key) != true {
+                lacking += 1
+            }
         }
         let source = DetailsSource(catalog, on: disk, cluster: cluster)
-        self.init(count: rest.count, bytes: bytes, lacking: keys.count - rest.count) { () throws(EventLogError) in
+        self.init(count: rest.count, bytes: bytes, lacking: lacking) { () throws(EventLogError) in
             guard let key = rest.popFirst() else { return nil }
-            guard let record = try source.record(of: key) else {
+            guard let record = try borrowed?.sizes[key] == nil ? source.record(of: key) : borrowed?.record(of: key) else {
                 throw EventLogError(.missing, "the details that were set at position \(key) can't be read")
             }
             return record

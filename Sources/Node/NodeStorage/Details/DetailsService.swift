@@ -39,6 +39,7 @@ package final class DetailsService: DetailsRecorder {
         case .audit(let number, let machine, let except):
             let lacking = machine.detailsReferences.filter { !except.contains($0.key) && catalog.copies(of: $0.key).isEmpty }
             answer = .audited(number, lacking: lacking)
+        case .lend: preconditionFailure("a backup has asked for these")
         case .tend(let orders): answer = .tended(try tend(orders))
         }
         var synced: UInt64?

@@ -16,8 +16,8 @@ struct NamedDetails: Sendable {
         try file.format() < .six ? nil : NamedDetails(in: file, limits: limits)
     }
 
-    /// Reads only the snapshot's jobs, one at a time.
-    init(in file: SnapshotFile, limits: BoardLimits) throws(EventLogError) {
+    /// Reads only the snapshot's jobs, one at a time. `visit`: gets the whole references.
+    init(in file: SnapshotFile, limits: BoardLimits, visit: ([DetailsReference]) -> Void = { _ in }) throws(EventLogError) {
         var decoder = SnapshotDecoder(findingReferences: limits)
         for number in file.contents.chunks.indices where !decoder.outline.hasAllReferences {
             let chunk = try file.chunk(number)
@@ -27,6 +27,7 @@ struct NamedDetails: Sendable {
         }
         (index, position) = (file.contents.last.index, decoder.outline.position)
         keys = (decoder.outline.references ?? []).map(\.key).sorted()
+        visit(decoder.outline.references ?? [])
     }
 
     /// Whether neither this snapshot nor any later state names the key.
