@@ -94,7 +94,8 @@ alerts:
   enabled: false
   labels: {}
 
-# A CronJob that writes a backup to a volume, verifies it, and only then deletes the oldest.
+# A CronJob that writes a backup to a volume, verifies it, and only then deletes the oldest. After a loss, it writes
+# incomplete.backup and fails until you acknowledge that.
 # The volume is in the same Kubernetes cluster, so copy its files elsewhere. JobboardBackupOld misses a failed verification, so
 # also alert on failed Jobs. The claim may stay pending until the first run, which blocks `helm --wait`.
 backup:
@@ -103,7 +104,7 @@ backup:
   tokenSecret: ""
   schedule: "17 3 * * *"
   timeZone: Etc/UTC
-  # How many files stay. The volume needs room for one more.
+  # How many files stay. The volume needs room for two more, each with an archive of up to a tenth of a node's disk.
   keep: 14
   # The most bytes per second.
   rate: 50MB

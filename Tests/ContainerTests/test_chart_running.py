@@ -98,12 +98,11 @@ def test_backups_are_rotated_only_after_one_is_verified(release):
     program.write_text(f'#!/bin/sh\n[ "$2" != verify ] || truncate -s -1 "$3"\nexec "{real}" "$@"\n')
     program.chmod(0o755)
     message, code = back_up()
-    assert code == 1 and ".unverified/" in message
+    assert code == 1 and ".unverified" in message
     assert names() == old
     real.replace(program)
 
-    (folder / ".unverified").mkdir()
-    (folder / ".unverified/killed").touch()
+    (folder / "killed.unverified").touch()
     assert back_up()[1] == 0
     (new,) = names() - old
     assert names() == {new, "mine.backup", "2999-01-01T000000Z.backup"}

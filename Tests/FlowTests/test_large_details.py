@@ -128,8 +128,8 @@ def test_a_record_that_is_damaged_everywhere_holds_only_its_job_and_is_reported(
         cluster.succeed("post", "--board", "copy", "--from", "ended.jsonl")
         assert "\njobboard_jobs_held{" in (metrics := cluster.get(cluster.leader(), "/metrics")[1])
         assert next(line for line in metrics.splitlines() if line.startswith("jobboard_jobs_held")).endswith(" 1")
-        backup = wait_for(lambda: (done := cluster.run(["backup", "held.backup"])).returncode == 0 and done, "a backup")
-        assert job_id(7) in backup.stderr
+        backup = cluster.run(["backup", "held.backup"])
+        assert backup.returncode == 1 and job_id(7) in backup.stderr and "lacks the details of 1 job " in backup.stderr
         cluster.succeed("cancel", job_id(7))
         cluster.succeed("purge", job_id(7), "--yes")
         wait_for(lambda: cluster.run(["check", "details"]).returncode == 0, "the check to pass")

@@ -50,8 +50,12 @@ def test_a_loss_is_told_until_it_is_acknowledged() -> None:
         assert "is whole" in cluster.succeed("check", "archive").stdout
         assert cluster.succeed("backup", "jobs.backup").stderr == ""
         assert cluster.succeed("acknowledge-loss").stdout == "there is no loss to acknowledge\n"
+        whole = (cluster.folder / "jobs.backup").read_bytes()
         cluster.stop(1)
         damage(min((cluster.folder / "n1").glob("finished-0*")))
+        # The cluster has yet to notice.
+        cluster.refuse(1, "lacks the finished jobs", "backup", "folder.backup", "--data", "n1")
+        cluster.succeed("backup", "rest.backup", "--data", "n1", "--until-damage")
         pass_through(cluster.start(), range(5, 10))
         (lost,) = wait_for(lambda: finished(cluster).get("lost_ranges"), "noticing the loss")
         those = f"the finished jobs of position{'s 1 to' if lost['last'] > 1 else ''} {lost['last']}"
@@ -59,11 +63,15 @@ def test_a_loss_is_told_until_it_is_acknowledged() -> None:
         def are_told() -> list[bool]:
             check = cluster.run(["check", "archive"])
             metric = re.search(r'archive_unacknowledged_positions{.*"finished"} (\d+)', cluster.get(1, "/metrics")[1])
-            texts = [cluster.succeed("status", "-o", "table").stdout, cluster.succeed("backup", "jobs.backup").stderr]
+            status = cluster.succeed("status", "-o", "table").stdout
+            commands = (["jobs.backup"], ["verify", "jobs.backup"], ["folder.backup", "--data", "n1"])
+            backups = [cluster.run(["backup", *command]) for command in commands]
             assert metric and check.returncode in (0, 2), check
-            return [check.returncode == 2, int(metric[1]) > 0, *(those in text for text in texts)]
+            assert all(done.returncode == (f"lacks {those}" in done.stderr) for done in backups), backups
+            return [check.returncode == 2, int(metric[1]) > 0, those in status, *(done.returncode == 1 for done in backups)]
 
         wait_for(lambda: all(are_told()), "telling of the loss")
+        assert whole in [file.read_bytes() for file in cluster.folder.glob("jobs.backup.*")]
         assert f"the cluster had lost {those}" in restore(cluster).stderr
         for check in ("lag", "disk"):
             cluster.succeed("check", check)
@@ -76,7 +84,7 @@ def test_a_loss_is_told_until_it_is_acknowledged() -> None:
 
 
 def test_replacing_a_more_generous_voter_warns_first() -> None:
-    with Flowing() as cluster:
+    with Flowing(finished_bytes=1 << 30) as cluster:
         finish_large_jobs(started(cluster))
         cluster.prepare(2)
         assert "warning" not in cluster.succeed("members", "replace", 1, 2, "--dry-run").stderr

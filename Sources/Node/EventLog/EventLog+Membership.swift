@@ -90,6 +90,11 @@ extension EventLog {
             membership: found?.membership, format: found?.dataFormat ?? .one, isEmpty: (found?.notes?.hardState.term ?? 0) == 0)
     }
 
+    /// The folder's generation, also if its superblock is damaged; 0 for none.
+    package static func generation(on disk: any Disk) -> UInt64 {
+        membership(on: disk)?.generation ?? (try? LogFolder(on: disk))?.generation ?? 0
+    }
+
     /// The membership in the folder's superblock; nil if the superblock is unreadable or has none.
     package static func membership(on disk: any Disk) -> Membership? {
         (try? SuperblockFile(on: disk))?.newest?.membership

@@ -9,9 +9,15 @@ package struct ArchiveInspection {
     /// The other parts, if the node stores them. If a start doesn't rebuild one, retention may have removed it.
     package private(set) var withoutFiles: [(part: ArchivePart, isRebuilt: Bool)] = []
 
+    /// The latest ones; none before format 4.
+    package let plans: [ArchivePart: ArchivePlan]
+    /// What is damaged or missing, although a backup of the folder needs it and the cluster hasn't recorded it as lost.
+    package private(set) var gaps: [ArchivePart: RangeSet<UInt64>] = [:]
+
     /// `log`: the folder's.
     package init(on disk: any Disk, log: LogReport) throws(EventLogError) {
         let expected = try ExpectedArchive(on: disk, log: log)
+        plans = expected.plans
         for part in ArchivePart.allCases {
             var options = JournalOptions()
             options.kind = part.kind
@@ -21,6 +27,8 @@ package struct ArchiveInspection {
             found.holes = RangeSet(found.holes.ranges.filter { $0.upperBound != log.generation + 1 })
             found.holes.subtract(expected.plans[part]?.skipped ?? RangeSet())
             found.missing = expected.missing(of: part, in: files)
+            let unreadable = found.damage.reduce(found.holes.union(found.missing)) { $0.union($1.positions) }
+            gaps[part] = expected.needed(unreadable.subtracting(found.held), of: part)
             if found != JournalInspection() {
                 parts[part] = found
             } else if expected.limits(of: part) != nil {

@@ -41,6 +41,11 @@ struct ExpectedArchive {
         plans[part]?.limits.first { $0.node == log.identity.node && $0.bytes > 0 }
     }
 
+    /// Those of these positions that the cluster keeps, and that the snapshot and the log can't rebuild.
+    func needed(_ positions: RangeSet<UInt64>, of part: ArchivePart) -> RangeSet<UInt64> {
+        plans[part]?.kept(before: rebuiltFrom[part] ?? 0).intersection(positions) ?? RangeSet()
+    }
+
     /// Whether a start writes again all that the plan keeps.
     func isRebuilt(_ part: ArchivePart) -> Bool { plans[part]?.wanted(before: rebuiltFrom[part] ?? 0).isEmpty ?? true }
 

@@ -6,7 +6,8 @@ import WireFormat
 
 /// Copies a backup to its destination at a limited rate, verifies it on the way, and shows the progress.
 final class BackupCopy {
-    typealias Copied = (header: BackupHeader, bytes: UInt64)
+    /// `kept`: the new name of the file that it has displaced.
+    typealias Copied = (header: BackupHeader, bytes: UInt64, losses: BackupLosses, kept: String?)
 
     /// How long a source may say that it is not ready. It reads its whole log before the first piece.
     private static let longestWait = Duration.seconds(300)
@@ -15,15 +16,18 @@ final class BackupCopy {
 
     private let output: BackupOutput
     private let rate: ByteRate?
+    private let mayBePartial: Bool
     private var progress = ProgressBar()
     private var pipeline: BackupPipeline
     private var archiveBytes: UInt64 = 0
     /// When the rate allows the next piece.
     private var due = ContinuousClock.now
 
-    init(to output: BackupOutput, rate: ByteRate?) {
+    /// `mayBePartial`: the user accepts any loss, but the earlier file is kept.
+    init(to output: BackupOutput, rate: ByteRate?, mayBePartial: Bool = false) {
         self.output = output
         self.rate = rate
+        self.mayBePartial = mayBePartial
         pipeline = BackupPipeline(to: output)
     }
 
@@ -36,9 +40,11 @@ final class BackupCopy {
     ///   - archiveBytes: an estimate, for the progress.
     ///   - read: returns the piece at an offset, or nothing if it is not ready yet.
     ///   - archive: returns the first stored blocks from a position on, or nothing at the end.
+    ///   - losses: asked when all is copied.
     func run(
         archiveBytes: UInt64 = 0, read: (_ offset: UInt64, _ maxBytes: Int) async throws -> [UInt8],
-        archive: (ArchivePart, UInt64) async throws -> [UInt8]
+        archive: (ArchivePart, UInt64) async throws -> [UInt8],
+        losses: (BackupHeader) async throws -> BackupLosses = { _ in BackupLosses() }
     ) async throws -> Copied {
         defer { progress.clear() }
         try output.startAgain()
@@ -49,7 +55,10 @@ final class BackupCopy {
                 for part in ArchivePart.allCases { try await copy(part, from: archive) }
                 try await pipeline.endArchive()
             }
-            return (try await pipeline.finish(), pipeline.byteCount)
+            var found = BackupLosses()
+            if let header = pipeline.header { found = try await losses(header) }
+            let (header, kept) = try await pipeline.finish(isWhole: found.isEmpty && !mayBePartial)
+            return (header, pipeline.byteCount, found, kept)
         } catch {
             await pipeline.abandon()
             throw error

@@ -14,11 +14,12 @@ struct BackupCreateCommand: AsyncParsableCommand {
         abstract: "Write a backup of a running cluster, or of a data folder.",
         discussion: """
             The backup holds everything that was acknowledged before the command started. It is not encrypted. It replaces an \
-            earlier backup of that name, but no other file. When you write to standard output, check the exit code.
+            earlier backup of the same cluster, but no other file. If it lacks lost details or results, it is written, but the \
+            command exits with 1 until the loss is acknowledged. When you write to standard output, check the exit code.
 
             Examples:
               jobboard backup jobs.backup --config cluster.json
-              jobboard backup - --rate 20MB | ssh vault 'cat > jobs.backup'
+              jobboard backup - | ssh vault 'umask 077; cat > $(date +%F).backup'
               jobboard backup jobs.backup --data /var/lib/jobboard
 
             Manual: Docs/Backups.md, Docs/Commands/Backups.md#jobboard-backup-create
@@ -33,7 +34,7 @@ struct BackupCreateCommand: AsyncParsableCommand {
             case .withUncommitted:
                 "With --data: include the last entries, which the folder doesn't know to be committed. Default."
             case .committedOnly: "With --data: leave those entries out, although they may have been acknowledged."
-            case .untilDamage: "With --data: stop before the first unreadable entry instead of failing."
+            case .untilDamage: "With --data: stop before the first unreadable entry, and accept any loss, instead of failing."
             }
         }
     }
@@ -71,7 +72,7 @@ struct BackupCreateCommand: AsyncParsableCommand {
     func run() async throws {
         let start = ContinuousClock.now
         let done = try await Interruption.cancelling { [self] in
-            let copy = BackupCopy(to: try BackupOutput(path: file), rate: rate)
+            let copy = BackupCopy(to: try BackupOutput(path: file), rate: rate, mayBePartial: extent == .untilDamage)
             defer { copy.end() }
             let copied =
                 if let data { try await read(folder: data, into: copy) } else {
@@ -82,17 +83,22 @@ struct BackupCreateCommand: AsyncParsableCommand {
                         .take(into: copy)
                     }
                 }
-            return (copied.header, copied.bytes, copy.isStandardOutput)
+            return (copied, copy.isStandardOutput)
         }
-        guard let (header, bytes, isStandardOutput) = done else {
+        guard let ((header, bytes, losses, kept), isStandardOutput) = done else {
             throw CommandFailure.failed("interrupted; the backup is incomplete")
         }
-        BackupText.warnOfLackingDetails(header)
+        if losses.details == 0 { BackupText.warnOfLackingDetails(header) }
+        if let kept { Console.note(Console.printable("the earlier backup may hold more, and is kept as \(kept)")) }
         let line =
             "backed up \(header.identity) through entry \(header.last.index): \(Figures.bytes(bytes)) in "
             + "\(Figures.fixed((ContinuousClock.now - start).inSeconds, 1)) s"
-        guard !isStandardOutput else { return Console.note(Console.printable(line)) }
-        try output.print([line], ids: [file]) { BackupText.write(header, bytes: bytes, to: &$0) }
+        if isStandardOutput {
+            Console.note(Console.printable(line))
+        } else {
+            try output.print([line], ids: [file]) { BackupText.write(header, bytes: bytes, to: &$0) }
+        }
+        try losses.check("the backup is written")
     }
 
     private func read(folder: String, into copy: BackupCopy) async throws -> BackupCopy.Copied {
@@ -111,6 +117,8 @@ struct BackupCreateCommand: AsyncParsableCommand {
                 try source.read(maxBytes: maxBytes)
             } archive: { part, position in
                 try archive?.blocks(of: part, from: position) ?? []
+            } losses: { header in
+                header.hasArchive && end != .damage ? try BackupLosses(inArchiveOn: disk) : BackupLosses()
             }
         } catch let error as EventLogError {
             let advice = error.code == .missing ? "; use another node's folder, or pass --until-damage to save the rest" : ""

@@ -1,3 +1,4 @@
+import BoardRules
 import CommandSupport
 import EventLog
 import Glibc
@@ -16,6 +17,8 @@ final class BackupOutput: @unchecked Sendable {
     private var path: String?
     /// The file's name until then, if it has one.
     private var temporary: String?
+    /// The backup that has that path now.
+    private var earlier: BackupHistory?
     private var hasWritten = false
     private var unflushedBytes = 0
     private(set) var isStandardOutput = false
@@ -34,7 +37,10 @@ final class BackupOutput: @unchecked Sendable {
         } else {
             guard !given.isEmpty, !given.hasSuffix("/") else { throw .usage("'\(given)' is not a file name") }
             guard exists || lstat(given, &status) != 0 else { throw .usage("\(given) is a link to a file that does not exist") }
-            if exists { try Self.checkReplaceable(given) }
+            if exists {
+                try Self.checkIsBackup(given)
+                earlier = try BackupHistory.read(given)
+            }
             let path = exists ? Self.resolved(given) : given
             self.path = path
             (file, temporary) = Self.create(beside: path)
@@ -61,22 +67,35 @@ final class BackupOutput: @unchecked Sendable {
         unflushedBytes = 0
     }
 
-    func finish() throws(CommandFailure) {
+    /// Throws if a backup of this history must not get the name. Returns false if the earlier file must be kept.
+    func admit(_ history: BackupHistory) throws(CommandFailure) -> Bool {
+        guard let path else { return true }
+        if let earlier { return try history.supersedes(earlier, at: name) }
+        try history.checkSeries(of: path)
+        return true
+    }
+
+    /// Returns the new name of the earlier file, if one was kept.
+    func finish(keepingEarlier: Bool) throws(CommandFailure) -> String? {
         // Pipes and most devices can't be synced.
         try check(fsync(file) == 0 || (path == nil && (errno == EINVAL || errno == EROFS)))
-        guard let path else { return }
+        guard let path else { return nil }
         if temporary == nil {
             // A link can't replace a file, so it takes a rename too.
             let link = Self.temporaryName(beside: path)
             try check(linkat(AT_FDCWD, "/proc/self/fd/\(file)", AT_FDCWD, link, AT_SYMLINK_FOLLOW) == 0)
             temporary = link
         }
+        let kept = earlier.flatMap { keepingEarlier ? Self.name(of: $0.header, keptAt: path) : nil }
+        // With a link, the path is never without a file. Some file systems have none.
+        if let kept { try check(link(path, kept) == 0 || rename(path, kept) == 0) }
         try check(rename(temporary ?? path, path) == 0)
         temporary = nil
         // A folder that can be written but not read can't be opened; syncing the file again then commits the rename.
         let folder = open(Self.folder(of: path), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         defer { if folder >= 0 { _ = Glibc.close(folder) } }
         try check(fsync(folder >= 0 ? folder : file) == 0)
+        return kept
     }
 
     /// Removes the file unless it was finished.
@@ -89,7 +108,7 @@ final class BackupOutput: @unchecked Sendable {
         if !succeeded { throw .failed("\(name): \(String(cString: strerror(errno)))") }
     }
 
-    private static func checkReplaceable(_ path: String) throws(CommandFailure) {
+    private static func checkIsBackup(_ path: String) throws(CommandFailure) {
         let file = try BackupInput(path: path)
         guard zip(try file.read(maxBytes: 4), "jbak".utf8).allSatisfy(==) else {
             throw .usage("\(path) exists and is not a backup; remove it, or choose another name")
@@ -103,6 +122,10 @@ final class BackupOutput: @unchecked Sendable {
         // NFS, for one, has no unnamed files.
         let name = temporaryName(beside: path)
         return (open(name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600), name)
+    }
+
+    private static func name(of earlier: BackupHeader, keptAt path: String) -> String {
+        path + "." + "\(JobTimestamp(milliseconds: Int64(earlier.time)))".filter { $0 != ":" }
     }
 
     private static func temporaryName(beside path: String) -> String {

@@ -12,7 +12,8 @@ struct BackupVerifyCommand: AsyncParsableCommand {
         abstract: "Check that a backup can be restored, and show what it holds.",
         discussion: """
             Checks every digest and rebuilds the boards in memory, which takes as much memory as a node. The state digest is the \
-            one that 'jobboard status --digest' shows at the same entry. Exits with 1 if the backup is damaged.
+            one that 'jobboard status --digest' shows at the same entry. Exits with 1 if the backup is damaged, or lacks \
+            details or results whose loss was not acknowledged before it was taken.
 
             Example:
               jobboard backup verify jobs.backup
@@ -35,5 +36,6 @@ struct BackupVerifyCommand: AsyncParsableCommand {
             BackupText.write(backup.state, to: &json)
             json.field("state_digest", digest)
         }
+        try BackupLosses(in: backup).check("the backup can be restored")
     }
 }

@@ -37,7 +37,7 @@ struct LiveBackup {
             for source in try sources(in: reports) {
                 do {
                     let copied = try await read(from: source.address, covering: confirmed, into: copy)
-                    await announce(to: reports)
+                    if copied.losses.isEmpty { await announce(to: reports) }
                     return copied
                 } catch let error where error is JobboardError || error is EventLogError {
                     try Task.checkCancellation()
@@ -60,7 +60,7 @@ struct LiveBackup {
         }
     }
 
-    /// Followers first, since the leader has the most work.
+    /// Nodes that have all details first, and among them followers, since the leader has the most work.
     private func sources(in reports: [ClusterStatus.Report]) throws(CommandFailure) -> [ClusterStatus.Report] {
         if let node {
             let members = reports.flatMap { $0.status?.members ?? [] }
@@ -70,8 +70,11 @@ struct LiveBackup {
             }
             return reports.first { $0.node == node }.map { [$0] } ?? []
         }
-        func rank(_ report: ClusterStatus.Report) -> (Int, UInt64) {
-            (report.status?.role == .leader ? 0 : 1, report.status?.applied ?? 0)
+        func rank(_ report: ClusterStatus.Report) -> (Int, Int, UInt64) {
+            (
+                report.status?.backlog?.missing ?? 0 == 0 ? 1 : 0, report.status?.role == .leader ? 0 : 1,
+                report.status?.applied ?? 0
+            )
         }
         return reports.filter { $0.status.map { $0.role != .repairing } ?? false }.sorted { rank($0) > rank($1) }
     }
@@ -92,6 +95,13 @@ struct LiveBackup {
                 // The node may compact its log again.
                 if position == 1 { try await source.backup(.close(id: id)) }
                 return try await blocks(of: part, in: min(position, status.position + 1)..<status.position + 1, from: source)
+            } losses: { header in
+                var losses = BackupLosses(details: Int(header.lackingDetails))
+                // Reading the archive may have revealed a loss.
+                for archive in header.hasArchive ? [confirmed.archive, try await source.status().archive] : [] {
+                    if case let lost = try AcknowledgeLossCommand.losses(in: archive), !lost.isEmpty { losses.lost = lost }
+                }
+                return losses
             }
             result = .success(copied)
         } catch {

@@ -1,5 +1,6 @@
 import BoardRules
 import CommandSupport
+import Consensus
 import EventLog
 import Glibc
 import NodeServer
@@ -30,23 +31,29 @@ final class RestoreFolder {
 
     private func check(_ disk: PosixDisk) throws {
         guard try !RestoreMarker.isWritable(disk) else { return }
-        let generation = EventLog.origin(on: disk).generation
+        let generation = EventLog.generation(on: disk)
         let content =
             generation == 0 || EventLog.lastIndex(on: disk) == 0 ? "is not empty" : "already holds generation \(generation)"
         throw CommandFailure.usage("data folder \(path) \(content); move it away, or choose another with --data")
     }
 
-    /// A folder beside this one that has served under the generation, as one that was moved away would have.
+    /// A folder beside this one that has served under the generation, or is too damaged to tell, as one that was moved away
+    /// would have.
     func sibling(serving generation: Generation, after restoredIndex: UInt64) -> String? {
         siblings.first { path in
-            guard let disk = try? PosixDisk(path: path, access: .reader) else { return false }
-            return EventLog.origin(on: disk).generation == generation.number && EventLog.lastIndex(on: disk) > restoredIndex
+            guard let disk = try? PosixDisk(path: path, access: .reader), EventLog.generation(on: disk) == generation.number,
+                (try? RestoreMarker.refuse(on: disk)) != nil
+            else { return false }
+            if EventLog.lastIndex(on: disk) > restoredIndex { return true }
+            // The superblock may be damaged, or behind the log.
+            guard let log = try? EventLog.scan(disk, visit: { _ in false }) else { return true }
+            return log.last.index > restoredIndex || log.damage != nil
         }
     }
 
     /// The generations of the folders beside this one.
     var nearbyGenerations: [UInt64] {
-        siblings.compactMap { path in (try? PosixDisk(path: path, access: .reader)).map { EventLog.origin(on: $0).generation } }
+        siblings.compactMap { path in (try? PosixDisk(path: path, access: .reader)).map(EventLog.generation(on:)) }
     }
 
     private var siblings: [String] {
@@ -102,7 +109,8 @@ final class RestoreFolder {
         for folder in created { rmdir(folder) }
     }
 
-    func write(_ cluster: NewFolder, node: UInt64, segmentBytes: UInt64) throws {
+    /// `archive`: the options of the part that runs short of space first; nil if no archive is restored.
+    func write(_ cluster: NewFolder, node: UInt64, segmentBytes: UInt64, archive: JournalOptions?) throws {
         let disk = try lock()
         hasOnlyArchive = false
         do throws(EventLogError) {
@@ -110,12 +118,25 @@ final class RestoreFolder {
             try cluster.write(
                 node: node, on: disk, options: EventLogOptions(segmentBytes: segmentBytes), chance: .random(in: .min ... .max)
             ) { () throws(EventLogError) in
+                if let archive { try checkSpace(on: disk, besides: archive.freeBytes + 2 * segmentBytes) }
                 let names = ((try? disk.list()) ?? []).filter { $0 != "lost+found" } + ["lock"]
                 try pass(names.map { path + "/" + $0 }, to: owner)
             }
         } catch {
             throw CommandFailure.failed("\(error.description); nothing was restored, and the command can be run again")
         }
+    }
+
+    /// A node whose disk is short of space gives up its oldest history. `bytes`: what the log will take, and wants left free.
+    private func checkSpace(on disk: PosixDisk, besides bytes: UInt64) throws(EventLogError) {
+        var snapshot = stat()
+        let name = (try? disk.list())?.first { $0.hasPrefix("snapshot-") } ?? ""
+        let needed = bytes + (stat(path + "/" + name, &snapshot) == 0 ? 2 * UInt64(snapshot.st_size) : 0)
+        guard let free = try? disk.freeSpace(), free < needed else { return }
+        throw EventLogError(
+            .noSpace,
+            "the disk of \(path) needs \(Figures.bytes(needed - free)) more for the node to keep the backup's archive; use a "
+                + "larger one, or pass --no-archive")
     }
 
     /// Root often restores into the folder of a service's user, which could not open root's files.
