@@ -50,6 +50,21 @@ import Testing
         #expect(extended?.state == .claimed && extended?.claimedOn == nil && oldestClaim(fixture) == nil)
     }
 
+    @Test func `the oldest claim is found among 20,000, although its lease ends last`() {
+        var fixture = BoardFixture()
+        for first in stride(from: UInt64(1), to: 20_000, by: 500) {
+            _ = fixture.run(.post(board: "default", jobs: (first..<first + 500).map { newJob($0) }))
+        }
+        let start = fixture.time
+        _ = fixture.claim(jobID(20_000), lease: 3_600_000)
+        fixture.wait(1000)
+        while !fixture.next(500).isEmpty {}
+        #expect(fixture.machine.boards(from: "", limit: 1).boards.first?.claimed == 20_000)
+        #expect(oldestClaim(fixture) == start)
+        _ = fixture.consume(jobID(20_000))
+        #expect(oldestClaim(fixture) == start + 1000)
+    }
+
     @Test func `the oldest claim is found behind many jobs that are not claimed`() {
         var fixture = BoardFixture()
         for number in UInt64(1)...600 { fixture.post(newJob(number)) }

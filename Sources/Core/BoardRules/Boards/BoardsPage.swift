@@ -12,7 +12,7 @@ package struct BoardsPage: Sendable, Equatable {
         package var trashed: UInt64 = 0
         /// Since when the first ready job can be claimed; nil if no job is ready.
         package var readySince: JobTimestamp?
-        /// When the oldest claim began, as far as a bounded search finds it. Only in a page of boards, and in format 6.
+        /// When the oldest claim began. Only in a page of boards, and from format 6 on.
         package var claimedSince: JobTimestamp?
         /// What a pause of the whole board stops.
         package var stopped: BoardFlow = []

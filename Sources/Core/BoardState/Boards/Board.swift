@@ -126,6 +126,8 @@ struct Lane: Sendable {
     var ready = JobOrder()
     /// The unclaimed and claimed jobs.
     var onBoard = JobOrder()
+    /// The claims whose start is known, by their fences, and so the oldest first. A claimed job never changes its lane.
+    var claims = JobOrder()
     var trash = JobOrder()
     /// The complete jobs that are remembered.
     var complete = JobOrder()

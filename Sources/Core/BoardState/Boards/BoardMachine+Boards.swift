@@ -16,7 +16,7 @@ extension BoardMachine {
         }
         let next = found.count > limit ? found.removeLast().name : nil
         var summaries = found.map { summary(of: $0.index) }
-        addOldestClaims(to: &summaries)
+        for (offset, board) in found.enumerated() { summaries[offset].claimedSince = oldestClaim(on: board.index) }
         return BoardsPage(boards: summaries, next: next, position: lastPosition)
     }
 

@@ -113,12 +113,14 @@ package struct InvariantChecker {
         var remembered = Array(repeating: 0, count: boards.count)
         var allReady = Array(repeating: 0, count: boards.count)
         var bytes = Array(repeating: Board.Bytes(), count: boards.count)
+        var claims = Array(repeating: 0, count: machine.lanes.count)
         var keyed = 0
         for slot in slots.indices where slots[slot].position != 0 {
             counted[slots[slot].board.offset][slots[slot].state] += 1
             if slots[slot].state == .complete { remembered[slots[slot].board.offset] += 1 }
             if slots[slot].isReady { allReady[slots[slot].board.offset] += 1 }
             if slots[slot].isReady, slots[slot].extras?.values.group == nil { ready[machine.lane(of: slot)] += 1 }
+            if slots[slot].hasClaimStart { claims[machine.lane(of: slot)] += 1 }
             if slots[slot].isOnBoard, slots[slot].key != nil, !slots[slot].keyIsFree { keyed += 1 }
             if slots[slot].isOnBoard { bytes[slots[slot].board.offset].count(slot, of: slots, 1) }
         }
@@ -137,14 +139,14 @@ package struct InvariantChecker {
             try require(bytes[index.offset] == board.bytes, "board \(board.name): bytes differ from a recount")
             for state in JobState.allCases { sum[state] += board.counts[state] }
             try require(allReady[index.offset] == board.ready, "the count of ready jobs differs from a recount")
-            try checkLanes(of: index, ready: ready, counts: counted[index.offset])
+            try checkLanes(of: index, ready: ready, claims: claims, counts: counted[index.offset])
         }
         try require(keyed == machine.keys.count, "a key is held by no job")
         try checkPolicies()
         try require(sum == boards.totals, "the totals differ from the sum of the boards")
     }
 
-    private func checkLanes(of board: BoardIndex, ready: [Int], counts: StateCounts) throws(BrokenInvariant) {
+    private func checkLanes(of board: BoardIndex, ready: [Int], claims: [Int], counts: StateCounts) throws(BrokenInvariant) {
         var listed = StateCounts()
         for priority in JobPriority.allCases {
             let index = machine.lane(board, priority)
@@ -154,6 +156,10 @@ package struct InvariantChecker {
             try check(lane.trash, of: index) { slots[$0].state == .trashed }
             try check(lane.complete, of: index) { slots[$0].state == .complete }
             try require(lane.ready.count == ready[index], "a ready job is not in the order of claims")
+            let areClaims = lane.claims.elements().allSatisfy {
+                slots[$0.slot].hasClaimStart && slots[$0.slot].fence == $0.position && machine.lane(of: $0.slot) == index
+            }
+            try require(areClaims && lane.claims.count == claims[index], "the order of running jobs differs from a recount")
             listed.unclaimed += lane.onBoard.count
             listed.trashed += lane.trash.count
             listed.complete += lane.complete.count

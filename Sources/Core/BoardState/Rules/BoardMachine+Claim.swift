@@ -60,7 +60,10 @@ extension BoardMachine {
             slots.claim(slot, by: who, fence: lastFence, until: .lease(until: until), at: now)
             timers.insert(timer(.lease, until, of: slot))
         }
-        if format.has(.runningTime) { slots[slot].hasClaimStart = true }
+        if format.has(.runningTime) {
+            slots[slot].hasClaimStart = true
+            listClaim(of: slot, fence: lastFence)
+        }
         if stepSupport >= .races { slots[slot].ownerSeesRaces = true }
         if stepSupport == .attempts { slots[slot].ownerKnowsAttempts = true }
         if slots[slot].extras != nil { beginRun(slot) }

@@ -174,6 +174,7 @@ package struct BoardRestorer: Sendable {
         let job = saved.job
         if job.state == .claimed {
             try require(!saved.isReady, "\(job.id) is claimed and ready")
+            if job.hasClaimStart, let fence = job.fence { machine.listClaim(of: slot, fence: fence) }
             if let end = job.runUntil { try start(.run, end, slot) }
             switch job.claimEnd {
             case .lease(let end): try start(.lease, end, slot)
