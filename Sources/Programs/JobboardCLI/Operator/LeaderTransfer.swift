@@ -23,12 +23,18 @@ struct LeaderTransfer {
         try Self.check(wanted, in: status)
         let address = status.members.first { $0.node == leader }?.clientAddress
         if let wanted { try await Self.awaitLinks(of: wanted, leaderAt: address, client, until: deadline) }
-        try await client.beginLeadershipTransfer(of: term, to: wanted)
-        let start = ContinuousClock.now
-        guard let (after, next) = try await Self.leader(after: term, client, until: start + timeout) else {
-            throw Self.unavailable("no other node became the leader in time; see 'jobboard status'")
+        do {
+            try await client.beginLeadershipTransfer(of: term, to: wanted)
+            let start = ContinuousClock.now
+            guard let (after, next) = try await Self.leader(after: term, client, until: start + timeout) else {
+                throw Self.unavailable("no other node became the leader in time; see 'jobboard status'")
+            }
+            (new, term, gap) = (next, after.term, .now - start)
+        } catch {
+            // A link that drops packets silently shows only after a few seconds.
+            if let wanted { try await Self.awaitLinks(of: wanted, leaderAt: address, client, until: .now) }
+            throw error
         }
-        (new, term, gap) = (next, after.term, .now - start)
         guard new != old, new == wanted ?? new else { throw Self.unavailable("node \(new) won the election instead") }
     }
 
@@ -49,12 +55,17 @@ struct LeaderTransfer {
         while let leader = try? await client.status(of: address, timeout: .seconds(1)) {
             // The leader refuses such a node too, but the client would retry until its timeout.
             if leader.members.contains(where: { $0.node == wanted && !$0.reachable }) {
-                throw unavailable("the leader can't reach node \(wanted)")
+                throw unavailable(brokenLink(to: wanted, leader) ?? "the leader can't reach node \(wanted)")
             }
-            guard let reason = obstacleToElection(of: wanted, leader) else { return }
+            guard let reason = brokenLink(to: wanted, leader) ?? obstacleToElection(of: wanted, leader) else { return }
             guard .now < deadline else { throw unavailable(reason) }
             try await Task.sleep(for: .milliseconds(100))
         }
+    }
+
+    /// The leader hands over by its own link to the node.
+    private static func brokenLink(to wanted: UInt64, _ leader: NodeStatus) -> String? {
+        ClusterLinks([leader]).faults(among: [leader.node, wanted]).first.map { "the leader can't reach node \(wanted): \($0)" }
     }
 
     /// A node without links to a majority would depose the leader, and then be unable to lead.
