@@ -1,5 +1,10 @@
 """Nodes get new addresses, and some of the others aren't told."""
 
+import os
+import shutil
+import subprocess
+from contextlib import ExitStack
+
 import pytest
 from Harness.members import Changing
 from jobboard._nodes import wait_for
@@ -56,3 +61,36 @@ def test_the_leadership_stays_with_the_only_node_that_hears_a_majority():
         cluster.hangup(2, "reloaded the nodes")
         wait_for(lambda: cluster.run(["members", "remove", 1, 5, "--yes"]).returncode == 0, "the removal")
         wait_for(lambda: cluster.run(["post", "work"]).returncode == 0, "a post without node 1")
+
+
+def test_a_transfer_names_the_broken_link_between_the_leader_and_the_node():
+    with Changing(3) as cluster:
+        move(cluster.start(), 3, told=[1])
+        wait_for(lambda: cluster.run(["transfer-leader", 1]).returncode == 0, "node 1 to lead")
+        wait_for(lambda: cluster.run(["transfer-leader", 2]).returncode == 0, "node 2 to lead")
+        done = cluster.run(["transfer-leader", 3, "--timeout", "3s"])
+        assert done.returncode == 5 and "node 2 can't reach node 3" in done.stderr, done
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="mounting needs root")
+def test_three_healthy_nodes_take_over_from_a_leader_whose_majority_has_a_full_disk():
+    with Changing(5, election_timeout_ms=2000) as cluster, ExitStack() as mounts:
+        folder = cluster.folder / "n2"
+        folder.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=200m", "none", folder], check=True)
+        mounts.callback(subprocess.run, ["umount", folder], check=True)
+        mounts.callback(cluster.kill)
+        await_status(cluster.start(), 0, "4 of 5 voters would serve", *CHECK, 1)
+        with (folder / "ballast").open("wb") as ballast:
+            os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(folder).free)
+
+        def fill_log():
+            cluster.succeed("post", "work", f'{{"data": "{os.urandom(60_000).hex()}"}}')
+            return cluster.statuses()[2]["headroom"] in ("reserve", "exhausted")
+
+        wait_for(fill_log, "node 2 to run short")
+        move(cluster, 4, told=[2, 3, 5])
+        move(cluster, 5, told=[2, 3, 4])
+        wait_for(lambda: cluster.statuses()[3]["role"] == "leader", "node 3 to take over")
+        wait_for(lambda: cluster.run(["post", "work"]).returncode == 0, "a post")
+        cluster.succeed("claim", "--who", "w")

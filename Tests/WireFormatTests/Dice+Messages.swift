@@ -38,6 +38,7 @@ extension Dice {
         (report.isLeader, report.isBusy, report.hasSyncedCommit) = (coin(), coin(), coin())
         (report.number, report.sentAt, report.echo) = (number(), number(), number())
         (report.diskDelay, report.loopLag) = (small(), small())
+        if coin() { report.room = .init(own: DiskHeadroom.allCases[below(3)], ofMajority: DiskHeadroom.allCases[below(3)]) }
         report.links = list { dice in
             var link = HealthReport.Link(node: NodeID(dice.number()))
             (link.isHeard, link.isReceiving, link.isBehind) = (dice.coin(), dice.coin(), dice.coin())

@@ -18,6 +18,19 @@ package struct HealthReport: Sendable, Equatable {
         package init(node: NodeID) { self.node = node }
     }
 
+    /// What disks can still take. It is at most `low`, since more makes no difference to writes.
+    package struct Room: Sendable, Equatable {
+        /// `exhausted` if the sender stores no entries, for whatever lack of space.
+        package var own: DiskHeadroom
+        /// What the sender and a majority that is connected to it all have, and so what it could commit as the leader.
+        package var ofMajority: DiskHeadroom
+
+        package init(own: DiskHeadroom, ofMajority: DiskHeadroom) {
+            self.own = own
+            self.ofMajority = ofMajority
+        }
+    }
+
     package var term: Term
     package var isLeader = false
     /// Consecutive, so that the receiver can count losses.
@@ -34,6 +47,8 @@ package struct HealthReport: Sendable, Equatable {
     package var isBusy = false
     /// The sender has synced all entries that it knows to be committed.
     package var hasSyncedCommit = true
+    /// Nil unless both nodes know format 7.
+    package var room: Room?
     package var links: [Link] = []
 
     package init(term: Term) { self.term = term }

@@ -4,7 +4,12 @@ import WireFormat
 /// The encoding of a health report, after the head of its frame.
 enum HealthCodec {
     static func append(_ report: HealthReport, to writer: inout ByteWriter) {
-        writer.varint(flag(report.isLeader, 0) | flag(report.isBusy, 1) | flag(report.hasSyncedCommit, 2))
+        writer.varint(
+            flag(report.isLeader, 0) | flag(report.isBusy, 1) | flag(report.hasSyncedCommit, 2) | flag(report.room != nil, 3))
+        if let room = report.room {
+            writer.u8(room.own.rawValue)
+            writer.u8(room.ofMajority.rawValue)
+        }
         for number in [report.number, report.sentAt, report.echo, UInt64(report.diskDelay), UInt64(report.loopLag)] {
             writer.varint(number)
         }
@@ -20,7 +25,8 @@ enum HealthCodec {
 
     static func decode(_ term: Term, _ reader: inout ByteReader) throws(WireError) -> HealthReport {
         var report = HealthReport(term: term)
-        let flags = try reader.flags(known: 0b111)
+        let flags = try reader.flags(known: 0b1111)
+        if flags.has(3) { report.room = .init(own: try reader.tag("headroom"), ofMajority: try reader.tag("headroom")) }
         (report.isLeader, report.isBusy, report.hasSyncedCommit) = (flags.has(0), flags.has(1), flags.has(2))
         (report.number, report.sentAt, report.echo) = (try reader.varint(), try reader.varint(), try reader.varint())
         (report.diskDelay, report.loopLag) = (try reader.varint32(), try reader.varint32())

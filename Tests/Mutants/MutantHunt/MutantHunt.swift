@@ -10,6 +10,7 @@ import Simulation
 ///     MutantHunt workflows NODES SEEDS [FIRST]   the same, but only those with workflows
 ///     MutantHunt disks NODES SEEDS [FIRST]       the same, but only those with full disks and details files
 ///     MutantHunt stops NODES SEEDS [FIRST]       the stops that `check quorum` approves under random cuts
+///     MutantHunt takeover SEEDS [FIRST]          a leader that is cut off from two of five nodes, while a third is full
 ///     MutantHunt room SEEDS [FIRST]              backlogs that are drained with tight memory or disks
 ///     MutantHunt log SEEDS [FIRST]               one log on one disk, with the same seeds
 ///     MutantHunt search NAME                     all states within the bounds of that name
@@ -40,6 +41,7 @@ import Simulation
             guard let nodes = Int(words[1]), (3...15).contains(nodes) else { usage() }
             var tally = StopTrial.Tally()
             sweep(words[2...]) { try StopTrial(seed: $0, nodes: nodes).run(into: &tally) }
+        case ("takeover", 2...3): sweep(words[1...]) { try TakeoverTrial(seed: $0).run() }
         case ("room", 2...3):
             var tally = RoomTrial.Tally()
             sweep(words[1...]) { try RoomTrial(seed: $0).run(into: &tally) }
@@ -88,7 +90,7 @@ import Simulation
 
     private static func usage() -> Never {
         say("usage: MutantHunt simulator|members|flow|archive|workflows|sickness|disks|stops NODES SEEDS [FIRST]")
-        say("       MutantHunt room|log SEEDS [FIRST] | search NAME")
+        say("       MutantHunt takeover|room|log SEEDS [FIRST] | search NAME")
         exit(64)
     }
 

@@ -11,6 +11,7 @@ package struct LeaderFitness: Sendable {
 
     /// The sick voters, which may include this node. Empty unless the others are a majority.
     var sick: [NodeID] = []
+    package internal(set) var choice = LeaderChoice()
     /// See `Replica.stalled`.
     var graceUntil: UInt64?
 

@@ -5,6 +5,8 @@ package struct KnownSnapshots: Sendable {
     private(set) var fetching: (snapshot: SnapshotReference, pieces: UInt64)?
     /// No fetch begins before this time, in milliseconds.
     private(set) var nextFetch: UInt64 = 0
+    /// The last offer of a snapshot that the node lacked: its last entry, and when it came.
+    var offered: (index: LogIndex, at: UInt64) = (0, 0)
 
     init(newest: SnapshotReference?) {
         self.newest = newest

@@ -20,7 +20,8 @@ package enum TransferRefusal: Error, Equatable {
 }
 
 /// Leadership transfer (dissertation, section 3.10). It begins when the leader is sick or short of disk headroom and another node
-/// is not, when the leader's process is shutting down or the leader is leaving the cluster, or when an operator asks for it.
+/// is not, when a follower reaches a majority with more room, when the leader's process is shutting down or the leader is leaving
+/// the cluster, or when an operator asks for it.
 ///
 /// The leader proposes nothing more until the transferee's log equals its own on disk, and then sends it TimeoutNow. The
 /// transferee's RequestVote says that the leader asked for the election, so voters answer although they still hear the leader.
@@ -45,6 +46,11 @@ extension Replica {
             leadership.leadershipTransfer = nil
             leadership.nextLeadershipTransfer = now.monotonic + 4 * settings.electionTimeout
             role = .leader(leadership)
+        } else if !fitness.choice.better.isEmpty, now.monotonic >= leadership.nextLeadershipTransfer,
+            let transferee = betterLeader(leadership)
+        {
+            // Even before the term's start is committed: full followers may never take that entry.
+            beginLeadershipTransfer(to: transferee, &outputs)
         } else if fitness.isLow || isSick, isTermStartCommitted, now.monotonic >= leadership.nextLeadershipTransfer,
             let transferee = transferee(leadership)
         {
@@ -89,7 +95,7 @@ extension Replica {
         }
         // Stricter than for other transfers: writes would wait a whole election timeout for a node that has just died.
         guard now.monotonic - follower.lastContact <= 3 * settings.heartbeat else { throw .silent }
-        guard isEligibleTransferee(follower) else { throw follower.headroom == nil ? .silent : .shortOfDisk }
+        guard isEligibleTransferee(node, follower) else { throw follower.headroom == nil ? .silent : .shortOfDisk }
         guard follower.match >= leadership.termStart, follower.match + Self.maxTransferLag >= commit else { throw .behind }
         return node
     }
@@ -97,12 +103,8 @@ extension Replica {
     /// The follower that should lead next: one with disk headroom if possible, and of these the one with the longest matching
     /// log.
     private func transferee(_ leadership: Leadership) -> NodeID? {
-        let fit = members.voterOffsets.filter { slot in
-            let follower = leadership.followers[slot]
-            return members.all[slot] != id && configuration.voters.contains(members.all[slot])
-                && isEligibleTransferee(follower) && follower.match >= leadership.termStart
-        }
-        let healthy = fit.filter { !fitness.sick.contains(members.all[$0]) }
+        let fit = fitFollowers(leadership)
+        let healthy = fit.filter { !fitness.sick.contains(members.all[$0]) && !fitness.choice.worse.contains(members.all[$0]) }
         func preference(_ slot: Int) -> (UInt64, LogIndex) {
             let follower = leadership.followers[slot]
             return (follower.headroom?.isShort == false ? 1 : 0, follower.match)
@@ -112,10 +114,27 @@ extension Replica {
         return choice.max { preference($0) < preference($1) }.map { members.all[$0] }
     }
 
-    /// The follower has disk headroom and answered recently. When this node is shutting down, any recently heard follower will
-    /// do.
-    private func isEligibleTransferee(_ follower: Progress) -> Bool {
-        guard let headroom = follower.headroom, fitness.isShuttingDown || !headroom.isShort else { return false }
+    /// It may be sick, which is better than a leader that can't commit.
+    private func betterLeader(_ leadership: Leadership) -> NodeID? {
+        let better = fitFollowers(leadership).filter { fitness.choice.better.contains(members.all[$0]) }
+        return better.max { leadership.followers[$0].match < leadership.followers[$1].match }.map { members.all[$0] }
+    }
+
+    /// The offsets of the voters that could take over now.
+    private func fitFollowers(_ leadership: Leadership) -> [Int] {
+        members.voterOffsets.filter { slot in
+            let (node, follower) = (members.all[slot], leadership.followers[slot])
+            return node != id && configuration.voters.contains(node) && isEligibleTransferee(node, follower)
+                && follower.match >= leadership.termStart
+        }
+    }
+
+    /// The follower answered recently, and has disk headroom or at least more than this leader's majority. When this node is
+    /// shutting down, any recently heard follower will do.
+    private func isEligibleTransferee(_ node: NodeID, _ follower: Progress) -> Bool {
+        guard let headroom = follower.headroom,
+            fitness.isShuttingDown || !headroom.isShort || fitness.choice.better.contains(node)
+        else { return false }
         return now.monotonic - follower.lastContact <= settings.electionTimeout
     }
 
@@ -126,7 +145,7 @@ extension Replica {
             !leadershipTransfer.isAsked,
             let slot = members.offset(of: leadershipTransfer.transferee)
         else { return }
-        if !isEligibleTransferee(leadership.followers[slot]) {
+        if !isEligibleTransferee(leadershipTransfer.transferee, leadership.followers[slot]) {
             leadership.leadershipTransfer = nil
         } else if leadership.followers[slot].match == log.lastIndex {
             leadership.leadershipTransfer?.isAsked = true

@@ -29,6 +29,7 @@ extension Replica {
         guard last.index > commit else {
             return outputs.append(.halt("node \(from) has a snapshot that contradicts committed entry \(last.index)"))
         }
+        snapshots.offered = (last.index, now.monotonic)
         // Finish the present fetch first: if the leader takes snapshots faster than we can fetch them, we would never have a
         // whole one.
         if snapshots.fetch(offer.snapshot, now: now.monotonic) {
@@ -36,6 +37,13 @@ extension Replica {
         }
         let pieces = snapshots.fetching?.pieces ?? 0
         outputs.append(.send(to: from, .appendEntriesReply(AppendEntriesReply(term: term, result: .installing(pieces: pieces)))))
+    }
+
+    /// This node stores no entries until it has a snapshot, which may not fit. Once the offers have ended it can't find out, so
+    /// after a while it trusts an ample disk.
+    package var awaitsSnapshot: Bool {
+        guard !isLeader, commit < snapshots.offered.index else { return false }
+        return headroom < .ample || now.monotonic - snapshots.offered.at < 60 * settings.electionTimeout
     }
 
     /// Ends a fetch that failed. If the disk is short of headroom, the next attempt has to wait: it would most likely fail

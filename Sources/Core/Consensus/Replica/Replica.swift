@@ -115,6 +115,7 @@ package struct Replica: Sendable {
         case .streamFlows(let peer): streamFlows(from: peer)
         case .stalled: stalled()
         case .sick(let nodes): fitness.sick = nodes
+        case .leaderChoice(let choice): fitness.choice = choice
         case .probeDisk: probeDisk(&outputs)
         case .read(let read): startRead(read, &outputs)
         case .applied(let index): applied(through: index)

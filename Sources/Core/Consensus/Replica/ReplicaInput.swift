@@ -23,6 +23,8 @@ package enum ReplicaInput: Sendable {
     case stalled
     /// The sick voters, provided that the others are a majority.
     case sick([NodeID])
+    /// The health reports show other leaders to be better or worse.
+    indirect case leaderChoice(LeaderChoice)
     /// Order a write without contents, to learn how long the disk takes.
     case probeDisk
     /// A read with this number arrived. `.readReady` or `.readFailed` answers it.

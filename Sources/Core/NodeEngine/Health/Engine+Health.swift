@@ -11,13 +11,16 @@ extension Engine {
         guard !replica.peers.isEmpty || !health.findings.isEmpty else { return }
         let before = (findings: health.findings, avoided: health.avoided)
         health.readDelay = details.searches.readDelay(now: turn.now.monotonic)
-        let report = health.update(replica, now: turn.now.monotonic)
-        for peer in replica.peers where routes.gate.offers[peer] != nil {
-            let (copy, channels) = health.address(report, to: peer)
+        let storesNothing = replica.awaitsSnapshot || declinesEntries
+        let report = health.update(replica, headroom: storesNothing ? .exhausted : replica.headroom, now: turn.now.monotonic)
+        for peer in replica.peers {
+            guard let format = routes.gate.offers[peer] else { continue }
+            let (copy, channels) = health.address(report, to: peer, offering: format)
             let frame = PeerFrame(from: replica.id, hearsDatagrams: false, message: .health(copy))
             for channel in channels { effects.append(.send(to: peer, frame, via: channel)) }
         }
         if health.avoided != before.avoided { drive(.sick(health.avoided)) }
+        if health.rooms.choice != replica.fitness.choice { drive(.leaderChoice(health.rooms.choice)) }
         if replica.peers.contains(where: { routes.gate.offers[$0] != nil }), health.isProbeDue(replica) { drive(.probeDisk) }
         for finding in health.findings where !before.findings.contains(finding) {
             effects.append(.notice(.health(finding.node, finding.sickness)))
@@ -34,14 +37,12 @@ extension Engine {
         } else {
             routes.heard(frame, via: channel, now: turn.now.monotonic)
         }
-        // With its details files far behind, a follower lags instead of filling its memory. The leader sends the entries again.
-        if details.isBehind, details.cache.unwrittenBytes > 2 * settings.details.unwrittenBytes,
-            case .appendEntries(let append) = frame.message, !append.entries.isEmpty
-        {
-            return
-        }
+        if declinesEntries, case .appendEntries(let append) = frame.message, !append.entries.isEmpty { return }
         drive(.message(from: frame.from, frame.message))
     }
+
+    /// With its details files far behind, a follower lags instead of filling its memory. The leader sends the entries again.
+    private var declinesEntries: Bool { details.isBehind && details.cache.unwrittenBytes > 2 * settings.details.unwrittenBytes }
 
     /// This node is sick, and the cluster can do without it.
     package var isAvoided: Bool { health.avoided.contains(replica.id) }

@@ -44,6 +44,7 @@ struct HealthMonitor: Sendable {
     private(set) var avoided: [NodeID] = []
     /// According to the fresh reports, this node's included.
     private(set) var brokenLinks: [BrokenLink] = []
+    private(set) var rooms = RoomComparison()
 
     init(_ settings: ReplicaSettings) { timeout = settings.electionTimeout }
 
@@ -64,18 +65,21 @@ struct HealthMonitor: Sendable {
         return now - lastReport.at >= timeout / 5
     }
 
-    /// Renews the findings, and returns this node's report.
-    mutating func update(_ replica: Replica, now: UInt64) -> HealthReport {
-        let own = measure(replica, now: now)
-        var reports = [replica.id: own]
+    /// Renews the findings, and returns this node's report. `headroom`: `exhausted` if it stores no entries.
+    mutating func update(_ replica: Replica, headroom: DiskHeadroom, now: UInt64) -> HealthReport {
+        var own = measure(replica, now: now)
+        var reports: [NodeID: HealthReport] = [:]
         for peer in replica.peers where links[peer]?.isFresh(now: now, timeout: timeout) == true {
             reports[peer] = links[peer]?.report
         }
         let configuration = replica.configuration
+        own.room = RoomComparison.room(of: replica.id, own, headroom: headroom, reports: reports, among: configuration)
+        reports[replica.id] = own
         let diagnosis = Diagnosis(
             configuration: configuration, reports: reports, leader: replica.leader, electionTimeout: timeout)
         majorityDiskDelay = diagnosis.majorityDiskDelay ?? 0
         let voters = configuration.members.filter(configuration.isVoter)
+        rooms.update(replica.id, reports: reports, voters: voters, now: now, timeout: timeout)
         verdicts.keep(only: voters)
         for voter in voters { verdicts.note(diagnosis.symptom(of: voter), of: voter, now: now, timeout: timeout) }
         findings = voters.compactMap { voter in verdicts[voter].map { Finding(node: voter, sickness: $0) } }
@@ -87,8 +91,9 @@ struct HealthMonitor: Sendable {
     }
 
     /// The copy of a report for one peer, and its channels. One in four also goes by the stream, to show that this works.
-    func address(_ report: HealthReport, to peer: NodeID) -> (HealthReport, [PeerChannel]) {
+    func address(_ report: HealthReport, to peer: NodeID, offering format: DataFormat) -> (HealthReport, [PeerChannel]) {
         var report = report
+        if format < .seven { report.room = nil }
         report.echo = links[peer]?.echo(now: report.sentAt) ?? 0
         return (report, report.number % 4 == 0 ? [.datagram, .stream] : [.datagram])
     }

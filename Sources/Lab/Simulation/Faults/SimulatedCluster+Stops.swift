@@ -3,17 +3,21 @@ import Consensus
 import NodeEngine
 import WireFormat
 
-// The steps of a `StopTrial`. It has no clients but an operator, who keeps writing. Times are in microseconds.
+// The steps of a `StopTrial` or `TakeoverTrial`. It has no clients but an operator, who keeps writing. Times are in microseconds.
 extension SimulatedCluster {
     /// A silent stream is noticed after six election timeouts.
     private static let noticingTime: UInt64 = 3_500_000
 
-    mutating func start(andCut cuts: [StopTrial.Cut]) throws {
+    /// Returns the node that leads.
+    mutating func start() throws -> Int {
         // A tiny limit would refuse the writes.
         for node in nodes.indices { nodes[node].installed.memoryBytes = 0 }
         planStarts()
         guard try commitsAgain(), let leader else { throw Violation("a healthy cluster commits nothing:\n\(description)") }
-        let first = Int(leader.id.rawValue) - 1
+        return Int(leader.id.rawValue) - 1
+    }
+
+    mutating func cut(_ cuts: [StopTrial.Cut], countedFrom first: Int) throws {
         for cut in cuts {
             let link = link((first + cut.from) % nodes.count, (first + cut.to) % nodes.count)
             switch cut.kind {
@@ -23,6 +27,16 @@ extension SimulatedCluster {
             }
         }
         try keepWriting(for: Self.noticingTime + random.below(500_000))
+    }
+
+    /// Takes the last byte of a disk, and writes until its node is short of space.
+    mutating func fillDisk(of node: Int) throws {
+        nodes[node].disk.capacity = nodes[node].disk.usedSpace
+        nodes[node].details.wasFull = true
+        for _ in 0..<100 where nodes[node].engine?.replica.headroom != .exhausted { try keepWriting(for: 50_000) }
+        guard nodes[node].engine?.replica.headroom.isShort == true else {
+            throw Violation("node \(nodes[node].id) has room on a full disk:\n\(description)")
+        }
     }
 
     /// A real node also adds what it knows of its sockets. Here all seem open, as behind a filter that drops packets silently.
@@ -51,7 +65,7 @@ extension SimulatedCluster {
     }
 
     /// Whether an entry that no node has yet is committed in time.
-    private mutating func commitsAgain() throws -> Bool {
+    mutating func commitsAgain() throws -> Bool {
         let last = nodes.compactMap(\.engine?.replica.log.lastIndex).max() ?? 0
         let end = time + 1000 * Self.leaderBound
         while time < end {
@@ -61,7 +75,7 @@ extension SimulatedCluster {
         return false
     }
 
-    private mutating func keepWriting(for duration: UInt64) throws {
+    mutating func keepWriting(for duration: UInt64) throws {
         let end = time + duration
         while time < end {
             try write()

@@ -81,7 +81,8 @@ package struct StopTrial: Sendable {
 
     private func cutCluster() throws -> SimulatedCluster {
         var cluster = SimulatedCluster(seed: seed, nodes: nodes, plan: FaultPlan())
-        try cluster.start(andCut: cuts)
+        let first = try cluster.start()
+        try cluster.cut(cuts, countedFrom: first)
         return cluster
     }
 }
