@@ -17,6 +17,7 @@ struct GoldenPartTests {
         let steps: [MaintenanceStep] = [.eraseLog(through: 7), .eraseArchive(through: 8), .snapshot, .declareLost]
         #expect(steps.map { step in written { $0.maintenance(step) } } == [[1, 7], [2, 8], [3], [4]])
         #expect(written { $0.maintenance(.acknowledgeLoss(.finished, RangeSet(3..<10))) } == [5, 1, 1, 3, 7])
+        #expect(written { $0.maintenance(.eraseEvents(through: 9)) } == [7, 9])
     }
 
     @Test func `a backup's requests for the archive keep their bytes`() {

@@ -64,6 +64,9 @@ package struct BoardMachine: Sendable {
     var newlyReadySlots: [Slot] = []
     /// The consumed jobs that the node has yet to store on its disk; nil if it stores none. Not part of the replicated state.
     package var finished: [FinishedJob]?
+    /// The current block has ordered the events of the purges before this position to be erased. Not part of the replicated
+    /// state.
+    package var eventErasure: UInt64?
 
     package init(limits: BoardLimits = BoardLimits()) {
         sharedLimits = SharedLimits(limits)

@@ -86,6 +86,7 @@ package struct AppliedState: Sendable {
     package mutating func end(_ entry: Entry) -> [JobEvent] {
         index = entry.index
         history.append(events)
+        if let position = machine.eventErasure.take() { history.erasePurged(before: position) }
         return events
     }
 
@@ -136,7 +137,7 @@ package struct AppliedState: Sendable {
     }
 
     /// The next events for the journal; see `EventHistory.takePage`.
-    mutating func takePage() -> EventPage? { history.takePage() }
+    mutating func takePage(onlyFull: Bool = true) -> EventPage? { history.takePage(onlyFull: onlyFull) }
 
     private mutating func beginStoring() { (machine.finished, unstored) = ([], machine.lastPosition + 1) }
 

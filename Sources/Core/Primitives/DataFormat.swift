@@ -14,7 +14,7 @@ package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
     case five = 5
     /// Lets results that the archive has leave a memory that is nearly full.
     case six = 6
-    /// Has the rules and bytes of format 6.
+    /// Erases the texts in the events of purged jobs.
     case seven = 7
 
     package static let newest = DataFormat.seven

@@ -23,7 +23,7 @@ package struct ArchivePlan: Sendable, Equatable {
     package var limits: [Limits] = []
     /// The lost positions that an operator has acknowledged.
     package var acknowledged = RangeSet<UInt64>()
-    /// Every member has erased the jobs that were purged before this position.
+    /// Every member has erased the jobs that were purged before this position. For events: every member is to erase their texts.
     package var erased: UInt64 = 0
 
     package init() {}

@@ -15,10 +15,12 @@ package struct FinishedJob: Sendable, Equatable {
     package init(_ job: Job, consumed: UInt64) { (self.job, self.consumed) = (job, consumed) }
 
     /// All that a command needs to purge it.
-    package var outline: FinishedJob {
+    package var outline: FinishedJob { outline(named: job.name) }
+
+    package func outline(named name: String) -> FinishedJob {
         var outline = self
         outline.job = Job(
-            id: job.id, board: job.board, name: job.name, details: [], priority: job.priority, createdOn: job.createdOn,
+            id: job.id, board: job.board, name: name, details: [], priority: job.priority, createdOn: job.createdOn,
             position: job.position, state: .complete, lastModified: job.lastModified)
         return outline
     }

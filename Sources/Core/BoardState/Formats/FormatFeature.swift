@@ -86,6 +86,9 @@ package enum FormatFeature {
     /// A reopened race gets its children back even if they have changed places.
     case movedChildren
 
+    /// A plan can erase the texts in the events of purged jobs, and the marks of purges have no names.
+    case erasedEvents
+
     /// The first format with the feature. There is no `default`, so that a new feature must name its own.
     package var since: DataFormat {
         switch self {
@@ -101,6 +104,8 @@ package enum FormatFeature {
             .five
         case .movedResults, .fastChecksums, .detailsOnDisk, .attempts, .runningTime, .atMostOnce, .movedChildren:
             .six
+        case .erasedEvents:
+            .seven
         }
     }
 }

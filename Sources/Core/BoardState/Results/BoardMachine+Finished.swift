@@ -99,7 +99,7 @@ extension BoardMachine {
     private mutating func mark(_ job: Job, as fate: FinishedJob.Fate) {
         list(job, before: lastPosition + 1)
         guard format.has(.archive), finished != nil else { return }
-        var mark = FinishedJob(job, consumed: lastPosition + 1).outline
+        var mark = FinishedJob(job, consumed: lastPosition + 1).outline(named: format.has(.erasedEvents) ? "" : job.name)
         (mark.fate, mark.job.lastModified) = (fate, now)
         if let part = job.extras?.values.part { mark.job.changeRare { $0.extras = JobExtras.changing(nil) { $0.part = part } } }
         finished?.append(mark)
@@ -115,6 +115,7 @@ extension BoardMachine {
     }
 
     mutating func adopt(_ plan: ArchivePlan, for part: ArchivePart) {
+        if part == .events, format.has(.erasedEvents), plan.erased > archive[part]?.erased ?? 0 { eventErasure = plan.erased }
         archive[part] = plan
         if part == .finished, plan.erased > 0 { purges.forget(before: plan.erased) }
     }

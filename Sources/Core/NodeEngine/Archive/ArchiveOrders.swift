@@ -7,7 +7,7 @@ package struct ArchiveOrders: Sendable {
         /// Files that were swept before may have more hidden jobs now.
         package var startsOver = false
         /// Set while an operator waits. Damage at these positions will get no replacement, and is dropped.
-        package var abandoned: RangeSet<UInt64>?
+        package var abandoned: PerPart<RangeSet<UInt64>>?
     }
 
     /// The positions that a node may let go of if its disk can't keep them.
@@ -36,6 +36,8 @@ package struct ArchiveOrders: Sendable {
     package let isFetching: Bool
     /// Set when it is time to look for purged jobs.
     package let erasure: Erasure?
+    /// The events of the jobs that were purged before this position are to lose their texts.
+    package let erasedEvents: UInt64
     /// The state and the folder have format 6.
     package let allowsFastChecksums: Bool
 }
@@ -63,6 +65,8 @@ package struct ErasureProgress: Sendable, Equatable {
     package var marked: UInt64 = 0
     /// The same for the purges in the `PurgeLedger`.
     package var listed: UInt64 = 0
+    /// The files of events have no text of a job that their purges before this position cover.
+    package var events: UInt64 = 0
     /// Since the node started.
     package var rewrittenBytes: UInt64 = 0
     /// Files have bytes that no read finds.
@@ -75,7 +79,7 @@ package struct ErasureProgress: Sendable, Equatable {
     /// For a node that stores no finished jobs.
     package static var complete: ErasureProgress {
         var progress = ErasureProgress()
-        (progress.marked, progress.listed) = (.max, .max)
+        (progress.marked, progress.listed, progress.events) = (.max, .max, .max)
         return progress
     }
 }

@@ -12,6 +12,8 @@ struct ArchivePlanner: Sendable {
     var ignoresSilentUntil: UInt64 = 0
     /// An operator has seen the loss of these positions. It holds until this time.
     var acknowledgement: (positions: RangeSet<UInt64>, until: UInt64) = (RangeSet(), 0)
+    /// An operator wants the events of the purges before this position erased. It holds until this time.
+    var erasure: (before: UInt64, until: UInt64) = (0, 0)
 
     struct Facts {
         var survey: ArchiveSurvey
@@ -27,6 +29,11 @@ struct ArchivePlanner: Sendable {
         let voters = configuration.members.filter(configuration.isVoter)
         let areAllHeard = configuration.members.allSatisfy { reports[$0] != nil }
         var plan = old ?? ArchivePlan()
+        // Also without files, since snapshots have events.
+        if now < erasure.until, erasure.before > plan.erased {
+            plan.erased = erasure.before
+            return plan
+        }
         let isFirst = !plan.isKept
         plan.limits = voters.compactMap { voter in
             reports[voter].map { ArchivePlan.Limits(node: voter.rawValue, bytes: $0.maxBytes, age: $0.maxAge) }

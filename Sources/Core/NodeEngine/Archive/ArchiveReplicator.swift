@@ -92,6 +92,7 @@ struct ArchiveReplicator: Sendable {
             inheritedBytes: PerPart { context.plans[$0]?.inheritedBytes(of: reports.id, in: context.configuration) ?? 0 },
             expendable: PerPart { reports.expendable($0, context) }, time: context.time, lastEvent: context.lastEvent,
             isFetching: questions.isFetching, erasure: erasure.takeOrders(context, hidden: hidden),
+            erasedEvents: context.plans[.events]?.erased ?? 0,
             allowsFastChecksums: context.format.has(.fastChecksums) && context.isFormatDurable)
         // It tells the files where their jobs should end, and so that they lack the last ones.
         let end = context.ends.finished
@@ -201,7 +202,7 @@ struct ArchiveReplicator: Sendable {
     private func wantsSync(_ context: ArchiveContext) -> Bool {
         let now = context.now.monotonic
         let isAwaited = now + reports.freshness >= syncs.awaitedUntil && now < syncs.awaitedUntil
-        let blocksErasure = erasure.isRequested(at: now) && queue.stuckBytes.finished > 0
+        let blocksErasure = erasure.isRequested(at: now) && queue.stuckBytes != PerPart(all: 0)
         return queue.backlogs != PerPart(all: false) || queue.hasMuchStuck || progress.needsRoom || isAwaited || blocksErasure
     }
 
@@ -288,8 +289,10 @@ struct ArchiveReplicator: Sendable {
         planners[part].acknowledgement = (lost, now + reports.freshness)
     }
 
+    mutating func eraseEvents(before end: UInt64, now: UInt64) { planners[.events].erasure = (end, now + reports.freshness) }
+
     mutating func erase(through position: UInt64, _ context: ArchiveContext) -> ErasureSchedule.Answer {
-        erasure.request(through: position, until: context.now.monotonic + reports.freshness, reports.own?[.finished], context)
+        erasure.request(through: position, until: context.now.monotonic + reports.freshness, reports.own?.holdings, context)
     }
 
     // MARK: What the node knows

@@ -21,8 +21,15 @@ extension Engine {
     /// Nil before format 4, and while no voter stores the part.
     func archivePlan(_ part: ArchivePart) -> ArchivePlan? { state.machine.archive[part].flatMap { $0.isKept ? $0 : nil } }
 
+    /// The events of the jobs that were purged before this position are to lose their texts.
+    var erasedEvents: UInt64 { state.machine.archive[.events]?.erased ?? 0 }
+
     /// Called on each tick from format 4 on.
     mutating func tendArchive() {
+        // The files learn from the PURGED events what to erase, so they can't wait for a full page.
+        if state.history.unrecorded ?? .max < erasedEvents, let page = state.takePage(onlyFull: false) {
+            archive.submit(.write(page), into: &effects)
+        }
         let context = archiveContext
         let hidden = { [machine = state.machine] in machine.hiddenJobs(withSettings: $0) }
         for reader in archive.tick(context, hidden: hidden, into: &effects) { take(.unavailable, for: reader) }

@@ -15,6 +15,7 @@ extension Engine {
             if min(state.index, replica.durableIndex) >= index { effects.append(.eraseLog) }
             return .ready(false)
         case .eraseArchive(let position): return eraseArchive(through: position)
+        case .eraseEvents(let position): return eraseEvents(through: position)
         case .snapshot:
             snapshots.schedule.requestMark()
             return .ready(true)
@@ -33,6 +34,17 @@ extension Engine {
         let open = positions.intersection(plan.lost).subtracting(plan.acknowledged)
         guard !open.isEmpty else { return .ready(true) }
         archive.acknowledge(open, of: part, now: turn.now.monotonic)
+        return .ready(false)
+    }
+
+    private mutating func eraseEvents(through position: UInt64) -> Response {
+        do throws(JobboardError) {
+            try state.machine.format.require(.erasedEvents, for: "erasing events")
+        } catch {
+            return .failed(error)
+        }
+        guard erasedEvents <= position else { return .ready(true) }
+        if position <= state.machine.lastPosition { archive.eraseEvents(before: position + 1, now: turn.now.monotonic) }
         return .ready(false)
     }
 

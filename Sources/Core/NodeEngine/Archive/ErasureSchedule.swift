@@ -40,7 +40,7 @@ struct ErasureSchedule: Sendable {
         (nextPass, lastPass) = (now + pauses.idle, (now, progress.rewrittenBytes))
         var orders = ArchiveOrders.Erasure(hidden: hidden(isAsked))
         guard isAsked else { return orders }
-        orders.abandoned = context.plan(.finished).map { $0.lost.union(RangeSet(0..<$0.first)) } ?? RangeSet()
+        orders.abandoned = PerPart { context.plan($0).map { $0.lost.union(RangeSet(0..<$0.first)) } ?? RangeSet() }
         orders.startsOver = isNew
         if isNew { (isNew, progress.marked) = (false, 0) }
         return orders
@@ -64,10 +64,10 @@ struct ErasureSchedule: Sendable {
 
     /// Takes an operator's request, which lasts until `end`.
     mutating func request(
-        through position: UInt64, until end: UInt64, _ own: ArchiveReport.Holding?, _ context: ArchiveContext
+        through position: UInt64, until end: UInt64, _ holdings: PerPart<ArchiveReport.Holding>?, _ context: ArchiveContext
     ) -> Answer {
         if position > requested { (requested, isNew) = (position, true) }
-        guard let own else { return .waiting }
+        guard let own = holdings?.finished, let events = holdings?.events else { return .waiting }
         if let name = progress.unreadFile {
             return .refused("can't read its file \(name): repair or delete it, and restart the node")
         }
@@ -83,12 +83,16 @@ struct ErasureSchedule: Sendable {
                     + "also erases the jobs that are withheld for that reason)")
         }
         let isErased = min(progress.marked, progress.listed) > position && !progress.hasSurplus && !isNew
-        if isErased, own.isShort || missing.isSubset(of: plan.lost) { return .done }
+        let eventPlan = context.plans[.events] ?? ArchivePlan()
+        let lacksPurges = !Self.missingMarks(events, eventPlan, before: eventPlan.erased).isSubset(of: eventPlan.lost)
+        if lacksPurges, events.isShort { return .refused("has no space to copy the archive") }
+        let areEventsErased = !lacksPurges && progress.events >= eventPlan.erased
+        if isErased, areEventsErased, own.isShort || missing.isSubset(of: plan.lost) { return .done }
         (nextPass, requestEnd) = (0, end)
         return .waiting
     }
 
-    /// The positions that a node lacks although it has older ones, whose jobs they may have marks for.
+    /// The positions that a node lacks although it has older ones, whose jobs may have been purged there.
     private static func missingMarks(_ own: ArchiveReport.Holding, _ plan: ArchivePlan, before end: UInt64) -> RangeSet<UInt64> {
         plan.wanted(before: end).subtracting(RangeSet(0..<(own.held.ranges.first?.lowerBound ?? end))).subtracting(own.held)
     }

@@ -83,6 +83,22 @@ package struct EventHistory: Sendable {
         }
     }
 
+    /// Erases the texts of the jobs that were purged before a position.
+    mutating func erasePurged(before end: UInt64) {
+        var purged = PurgedJobs()
+        for page in full + [open] { purged.add(page, in: 0..<end) }
+        guard purged.count > 0 else { return }
+        func erase(_ page: EventPage, _ bytes: inout Int, from oldest: UInt64) -> EventPage {
+            guard let erased = purged.erasing(page) else { return page }
+            for offset in page.indices where page.position(at: offset) >= oldest {
+                bytes -= page.byteCount(at: offset) - erased.byteCount(at: offset)
+            }
+            return erased
+        }
+        for number in full.indices { full[number] = erase(full[number], &bytes, from: oldest) }
+        open = erase(open, &bytes, from: oldest)
+    }
+
     /// From now on `takePage` returns the events from `position` on, or from the first one in memory.
     mutating func beginRecording(at position: UInt64) { unrecorded = max(position, firstPosition) }
 

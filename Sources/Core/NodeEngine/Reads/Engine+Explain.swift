@@ -28,7 +28,9 @@ extension Query {
     /// Whether only the leader can answer.
     var needsLeader: Bool {
         switch self {
-        case .explain, .explainClaim, .maintenance(.snapshot), .maintenance(.declareLost), .maintenance(.acknowledgeLoss): true
+        case .explain, .explainClaim, .maintenance(.snapshot), .maintenance(.declareLost), .maintenance(.acknowledgeLoss),
+            .maintenance(.eraseEvents):
+            true
         default: false
         }
     }

@@ -68,6 +68,9 @@ extension ByteWriter {
         case .eraseArchive(let position):
             u8(MaintenanceTag.eraseArchive.rawValue)
             varint(position)
+        case .eraseEvents(let position):
+            u8(MaintenanceTag.eraseEvents.rawValue)
+            varint(position)
         case .snapshot: u8(MaintenanceTag.snapshot.rawValue)
         case .declareLost: u8(MaintenanceTag.declareLost.rawValue)
         case .acknowledgeLoss(let part, let lost):
@@ -173,6 +176,7 @@ extension ByteReader {
         switch try tag("step of maintenance") as MaintenanceTag {
         case .eraseLog: .eraseLog(through: try varint())
         case .eraseArchive: .eraseArchive(through: try varint())
+        case .eraseEvents: .eraseEvents(through: try varint())
         case .snapshot: .snapshot
         case .declareLost: .declareLost
         case .acknowledgeLoss: .acknowledgeLoss(try archivePart(), try positions(maxRanges: ArchivePlan.maxLosses))
@@ -195,4 +199,5 @@ private enum MaintenanceTag: UInt8 {
     case declareLost = 4
     case acknowledgeLoss = 5
     case advanceClock = 6
+    case eraseEvents = 7
 }

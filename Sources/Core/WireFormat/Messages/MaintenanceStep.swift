@@ -7,6 +7,9 @@ package enum MaintenanceStep: Sendable, Equatable {
     case eraseLog(through: LogIndex)
     /// Asks one node to remove from its archive the jobs that were purged or hidden up to this position.
     case eraseArchive(through: UInt64)
+    /// Asks the leader to log that the events of the jobs that were purged up to this position lose their texts. `eraseLog` and
+    /// `eraseArchive` then remove those from the files. Needs format 7.
+    case eraseEvents(through: UInt64)
     /// Asks the leader for a snapshot on all nodes.
     case snapshot
     /// Asks the leader to record as lost what only silent members may have of the archive.

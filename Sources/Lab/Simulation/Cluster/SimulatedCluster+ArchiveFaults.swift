@@ -115,7 +115,7 @@ extension SimulatedCluster {
             guard nodes[node].engine?.status.archive.parts(where: { $0.unavailable > 0 }) != nil else { return }
             report.coverage.add(.lossesDeclared)
             checker.discards.isLossDeclared = true
-        case .snapshot, .acknowledgeLoss, .advanceClock: break
+        case .snapshot, .acknowledgeLoss, .advanceClock, .eraseEvents: break
         }
         try send(request, number: number, to: node)
     }

@@ -88,7 +88,7 @@ extension FinishedStore {
 
     /// Rewrites one file without its purged jobs. Returns true if more should follow at once.
     func erase(beginningWith orders: ArchiveOrders.Erasure?) throws(EventLogError) -> Bool {
-        if let abandoned = orders?.abandoned, try files.dropDamage(in: abandoned) { return true }
+        if let abandoned = orders?.abandoned?.finished, try files.dropDamage(in: abandoned) { return true }
         let hidden = orders?.hidden ?? erasure.hidden
         erasure.hidden = nil
         if let hidden, try sweep(hidden) {

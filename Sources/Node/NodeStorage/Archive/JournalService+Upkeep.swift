@@ -47,6 +47,7 @@ extension JournalService {
         progress.stuck = stuckBytes
         progress.erasure = finished?.erasureProgress ?? .complete
         progress.erasure.marked = min(progress.erasure.marked, orders.ends.finished)
+        progress.erasure.events = erasure.progress(of: journal)
         progress.oldestTime = finished?.files.firstTime.map { JobTimestamp(milliseconds: Int64($0)) }
         return .tended(holdings, progress)
     }
@@ -63,6 +64,7 @@ extension JournalService {
         if try files.rewriteUnsynced() { return true }
         // Erasing waits for a file that is being filled, or it would count as done without that file.
         if part == .finished, !files.isFilling, try finished?.erase(beginningWith: orders.erasure) == true { return true }
+        if part == .events, !files.isFilling, try eraseEvents(orders) { return true }
         if try files.makeMissingIndex() { return true }
         try files.scrub(blocks: Self.scrubbedBlocks)
         return false
@@ -79,6 +81,7 @@ extension JournalService {
         do throws(EventLogError) {
             // The blocks may have marks, or jobs that the peer has yet to erase.
             if part == .finished { try finished?.erasure.reopenForCopies(from: hole.lowerBound) }
+            if part == .events { try erasure.reopen(from: hole.lowerBound) }
             return try files(of: part)?.fill(hole, with: blocks)
         } catch {
             if error.code != .transient, error.code != .noSpace { files(of: part)?.failed(error) }

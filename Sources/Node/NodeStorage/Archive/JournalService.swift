@@ -17,6 +17,7 @@ package final class JournalService: EventRecorder {
     package let finished: FinishedStore?
     /// The events of the last block that was read.
     private var events: [JobEvent] = []
+    var erasure: EventErasure
     /// A line for each file that was not as it should be when the journal was opened.
     package let notes: [String]
 
@@ -43,6 +44,7 @@ package final class JournalService: EventRecorder {
             on: disk, cluster: tag, options: limited(options),
             indexer: { $0.events.map { Self.entries(for: EventPage($0)) } },
             newestTime: { $0.events?.last.map { UInt64(clamping: $0.time.milliseconds) } })
+        erasure = try EventErasure(on: disk)
         notes = try journal.openOrReport() + (self.finished?.notes ?? [])
     }
 
@@ -106,6 +108,8 @@ package final class JournalService: EventRecorder {
             }
             events = []
         }
+        // A replay may bring back what was erased.
+        try? erasure.reopen(from: page[0].position)
         journal.store(JournalBlock(page), entries: Self.entries(for: page))
     }
 
@@ -129,6 +133,14 @@ package final class JournalService: EventRecorder {
     package func cutDamage(events position: UInt64, finished firstJob: UInt64) {
         do throws(EventLogError) { try journal.cutDamage(from: position) } catch { journal.failed(error) }
         finished?.cutDamage(from: firstJob)
+    }
+
+    /// Returns true if more should follow at once.
+    func eraseEvents(_ orders: ArchiveOrders) throws(EventLogError) -> Bool {
+        guard orders.erasedEvents > 0 else { return false }
+        events = []
+        if let abandoned = orders.erasure?.abandoned?.events, try journal.dropDamage(in: abandoned) { return true }
+        return try erasure.erase(before: min(orders.erasedEvents, orders.ends.events), in: journal)
     }
 
     // MARK: Reading

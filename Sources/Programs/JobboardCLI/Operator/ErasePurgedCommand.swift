@@ -2,6 +2,7 @@ import ArgumentParser
 import BoardRules
 import CommandSupport
 import Jobboard
+import Primitives
 import WireFormat
 
 /// `jobboard erase-purged`.
@@ -11,7 +12,8 @@ struct ErasePurgedCommand: AsyncParsableCommand {
         abstract: "Remove the data of purged jobs from every node's files.",
         discussion: """
             It covers the jobs that were purged before it started. All members must be serving. The cluster keeps serving, and \
-            interrupting the command is harmless. Events and earlier backups stay as they are.
+            interrupting the command is harmless. The jobs' events lose their names, owners and texts. Earlier backups stay as \
+            they are.
 
             Example:
               jobboard bulk purge 'state=complete tag=customer:7' --wait --yes
@@ -38,8 +40,14 @@ struct ErasePurgedCommand: AsyncParsableCommand {
         }
         let position = try await cluster.withClient { client in
             let confirmed = try await client.confirmedStatus()
-            // The log first, since a replay of it would write the jobs to the archive again.
-            try await complete(.eraseLog(through: confirmed.applied), on: reports, through: client)
+            // Events first, since snapshots have the recent ones.
+            if confirmed.formats.cluster >= DataFormat.seven.rawValue {
+                try await cluster.repeatUntilDone(.eraseEvents(through: confirmed.position), recording: "the erasure of events")
+            } else {
+                Console.note("the jobs' events keep their texts; run this again after 'jobboard upgrade finalize'")
+            }
+            // Then the log, since a replay of it would write the jobs to the archive again.
+            try await complete(.eraseLog(through: try await client.confirmedStatus().applied), on: reports, through: client)
             try await complete(.eraseArchive(through: confirmed.position), on: reports, through: client)
             return confirmed.position
         }
