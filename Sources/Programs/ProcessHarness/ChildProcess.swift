@@ -19,7 +19,7 @@ package final class ChildProcess: Sendable {
     /// Starts the process, with its output and its standard error in a file.
     /// - Parameter words: the program and its arguments.
     package convenience init(_ name: String, _ words: [String], log: String) throws(CommandFailure) {
-        let file = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
+        let file = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw .failed("can't write \(log)") }
         defer { close(file) }
         try self.init(name, words, output: file, log: log)

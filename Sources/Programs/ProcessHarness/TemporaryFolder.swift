@@ -10,6 +10,10 @@ package final class TemporaryFolder: Sendable {
     package let path: String
     private let isGiven: Bool
     private let lock: Int32
+    private let lockPath: String
+
+    /// Only the folders that were made here have a file of this name. A data folder has `lock`, and may have any name.
+    private static let ownLockName = "temporary.lock"
 
     /// - Parameters:
     ///   - purpose: a word for its name.
@@ -23,7 +27,8 @@ package final class TemporaryFolder: Sendable {
             Self.removeAbandoned(prefix)
             path = try Self.make(prefix)
         }
-        lock = open("\(path)/lock", O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
+        lockPath = "\(path)/\(isGiven ? "lock" : Self.ownLockName)"
+        lock = open(lockPath, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard lock >= 0, flock(lock, LOCK_EX | LOCK_NB) == 0 else { throw .failed("\(path) is in use") }
     }
 
@@ -36,7 +41,8 @@ package final class TemporaryFolder: Sendable {
             throw .usage("--data: \(path) is not empty")
         }
         do {
-            try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+            try FileManager.default.createDirectory(
+                atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         } catch {
             throw .usage("--data: can't create \(path)")
         }
@@ -53,7 +59,7 @@ package final class TemporaryFolder: Sendable {
     private static func removeAbandoned(_ prefix: String) {
         let parent = FileManager.default.temporaryDirectory.path
         for name in (try? FileManager.default.contentsOfDirectory(atPath: parent)) ?? [] where name.hasPrefix(prefix) {
-            let file = open("\(parent)/\(name)/lock", O_RDWR | O_CLOEXEC)
+            let file = open("\(parent)/\(name)/\(ownLockName)", O_RDWR | O_CLOEXEC)
             guard file >= 0 else { continue }
             if flock(file, LOCK_EX | LOCK_NB) == 0 { try? FileManager.default.removeItem(atPath: "\(parent)/\(name)") }
             _ = Glibc.close(file)
@@ -66,7 +72,7 @@ package final class TemporaryFolder: Sendable {
             try? FileManager.default.removeItem(atPath: path)
             return nil
         }
-        _ = unlink("\(path)/lock")
+        _ = unlink(lockPath)
         return path
     }
 }

@@ -41,7 +41,7 @@ package final class PosixDisk: Disk {
         folder = try Self.opened(path, in: path) { Glibc.open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
         guard access == .owner else { return }
         let handle = try Self.opened(path + "/" + Self.lockName, in: path) {
-            openat(folder, Self.lockName, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o640)
+            openat(folder, Self.lockName, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
         }
         lock = handle
         guard (Self.retrying { flock(handle, LOCK_EX | LOCK_NB) }) == 0 else {
@@ -49,6 +49,7 @@ package final class PosixDisk: Disk {
             if code == EWOULDBLOCK { throw DiskError(.locked, "\(path) is in use by another process") }
             throw Self.failure("flock", path + "/" + Self.lockName, code)
         }
+        Self.closeToGroup(folder)
         CopyOnWrite.turnOff(in: folder)
         _ = try? freeSpace()
     }
@@ -102,7 +103,7 @@ package final class PosixDisk: Disk {
 
     package func open(_ name: String, create: Bool) throws(DiskError) -> FileID {
         let mode = access == .reader ? O_RDONLY : create ? O_RDWR | O_CREAT : O_RDWR
-        let file = try Self.opened(full(name), in: path) { openat(folder, name, mode | O_CLOEXEC | O_NOFOLLOW, 0o640) }
+        let file = try Self.opened(full(name), in: path) { openat(folder, name, mode | O_CLOEXEC | O_NOFOLLOW, 0o600) }
         names[file] = name
         guard access != .reader, access != .journal else { return FileID(file) }
         do {
@@ -312,13 +313,19 @@ package final class PosixDisk: Disk {
         return DiskError(reason, "\(call) \(file): \(FileTrouble.text(code, at: file, ownFolder: folder))")
     }
 
+    /// Up to 0.6.0, folders were created with mode 750, and their files keep the group's right to read when they are reused.
+    private static func closeToGroup(_ folder: Int32) {
+        var status = stat()
+        if fstat(folder, &status) == 0, status.st_mode & 0o777 == 0o750 { _ = fchmod(folder, status.st_mode & 0o7700) }
+    }
+
     /// Creates the folder and its missing parents, and makes each new name durable.
     private static func makeFolders(_ path: String) throws(DiskError) {
         var parent = path.hasPrefix("/") ? "/" : "."
         var current = path.hasPrefix("/") ? "" : "."
         for part in path.split(separator: "/") {
             current += "/" + part
-            if mkdir(current, 0o750) == 0 {
+            if mkdir(current, 0o700) == 0 {
                 let handle = try call("open", parent) { Glibc.open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
                 defer { _ = Glibc.close(handle) }
                 try call("fsync", parent) { fsync(handle) }

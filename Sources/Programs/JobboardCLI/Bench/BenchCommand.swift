@@ -197,6 +197,7 @@ struct BenchCommand: AsyncParsableCommand {
 
     private func measure(on measured: MeasuredCluster) async throws -> [BenchSeries] {
         let details = BenchDetails(bytes: detailsBytes)
+        if mode == .claimNext || mode == .batch { try await measured.refuseOthersJobs() }
         if held > 0 { Console.note("posting \(Figures.grouped(held)) jobs") }
         try await measured.fill(held, details: details)
         let target =

@@ -58,6 +58,15 @@ final class MeasuredCluster: Sendable {
         }
     }
 
+    /// For the modes that claim the next job, whichever that is, and consume it without doing its work.
+    func refuseOthersJobs() async throws {
+        for try await job in clients[0].jobs() where job.name != "bench" && job.name != "held" {
+            throw CommandFailure.usage(
+                Console.printable(
+                    "this mode would consume the jobs on board \(job.board), such as \(job.id); choose another --board"))
+        }
+    }
+
     /// Posts `count` jobs of the lowest priority, which stay on the board. This is not measured.
     func fill(_ count: Int, details: BenchDetails) async throws {
         var posted = 0

@@ -7,7 +7,7 @@ import WireFormat
 enum DemoJobs {
     /// Writes `count` jobs, each with its own uuid, and returns the uuids.
     static func write(_ count: Int, to path: String) throws(CommandFailure) -> [JobID] {
-        let file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        let file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw .failed("can't write \(path): \(String(cString: strerror(errno)))") }
         defer { close(file) }
         var ids: [JobID] = []

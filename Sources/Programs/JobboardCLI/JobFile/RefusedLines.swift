@@ -9,7 +9,7 @@ final class RefusedLines: Sendable {
 
     /// - Throws: if the file exists, since it may be the one that is being posted.
     init(path: String) throws(CommandFailure) {
-        file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o644)
+        file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw .usage("--skip-bad: can't create \(path): \(FileTrouble.text(errno, at: path))") }
         self.path = path
     }

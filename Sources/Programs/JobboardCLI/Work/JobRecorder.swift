@@ -10,7 +10,7 @@ final class JobRecorder: Sendable {
     private let file: Mutex<Int32>
 
     init(path: String) throws(CommandFailure) {
-        let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
+        let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw .usage("can't write \(path): \(FileTrouble.text(errno, at: path))") }
         self.file = Mutex(file)
     }
