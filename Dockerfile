@@ -12,8 +12,13 @@ RUN useradd --uid 10001 --user-group --no-create-home --home-dir /var/lib/jobboa
     && install -d -o jobboard -g jobboard -m 700 /var/lib/jobboard /var/lib/jobboard-secret
 COPY --from=build /tree/bin /usr/local/bin
 COPY --from=build /tree/share/doc /usr/local/share/doc
-# One node, without TLS or tokens (see Docs/Security.md). Mount another cluster file here to run a node of a cluster.
+# One node, with TLS and tokens that its first start generates. Mount another cluster file here to run a node of a cluster.
 COPY Deploy/docker/single-node.json /etc/jobboard/cluster.json
+# For a volume that has run without them, unless the cluster file above is no longer the same as this copy.
+COPY Deploy/docker/single-node-insecure.json /etc/jobboard/insecure.json
+COPY Deploy/docker/single-node.json /usr/local/share/jobboard/single-node.json
+COPY Deploy/docker/jobboard /usr/local/lib/jobboard/jobboard
+ENV PATH=/usr/local/lib/jobboard:$PATH
 ENV JOBBOARD_CONFIG=/etc/jobboard/cluster.json JOBBOARD_NODE=auto JOBBOARD_DATA=/var/lib/jobboard
 # A number, so that Kubernetes can verify runAsNonRoot.
 USER 10001:10001

@@ -1,5 +1,8 @@
-# Three nodes on one machine. Their ports are published on loopback only, since there is no TLS and clients are not
-# authenticated. Docs/Security.md says how to add both.
+# Three nodes on one machine, with TLS and tokens. To get the authority and the administrator's token:
+#
+#   docker compose cp node1:/var/lib/jobboard-secret/generated/client/. jobboard-client
+#
+# A cluster that was created without them runs with cluster-insecure.json; see Docs/Install.md#an-older-volume.
 name: jobboard
 
 x-node: &node
@@ -17,14 +20,16 @@ x-node: &node
     secret: {condition: service_completed_successfully}
 
 services:
-  # Builds the image, and creates the cluster secret at the first start.
+  # Builds the image, and creates the credentials at the first start. Later starts renew the certificates.
   secret:
     image: jobboard:local
     build: ../..
-    entrypoint: [sh, -c, "test -e /var/lib/jobboard-secret/secret || jobboard secret new --file /var/lib/jobboard-secret/secret"]
+    command: [prepare]
     network_mode: none
     healthcheck: {disable: true}
-    volumes: ["secret:/var/lib/jobboard-secret"]
+    volumes:
+      - ./cluster.json:/etc/jobboard/cluster.json:ro
+      - secret:/var/lib/jobboard-secret
 
   node1:
     <<: *node
@@ -32,6 +37,7 @@ services:
     ports: ["127.0.0.1:7201:7201", "127.0.0.1:7301:7301"]
     volumes:
       - ./cluster.json:/etc/jobboard/cluster.json:ro
+      - ./cluster-insecure.json:/etc/jobboard/insecure.json:ro
       - secret:/var/lib/jobboard-secret:ro
       - node1:/var/lib/jobboard
 
@@ -41,6 +47,7 @@ services:
     ports: ["127.0.0.1:7202:7201", "127.0.0.1:7302:7301"]
     volumes:
       - ./cluster.json:/etc/jobboard/cluster.json:ro
+      - ./cluster-insecure.json:/etc/jobboard/insecure.json:ro
       - secret:/var/lib/jobboard-secret:ro
       - node2:/var/lib/jobboard
 
@@ -50,6 +57,7 @@ services:
     ports: ["127.0.0.1:7203:7201", "127.0.0.1:7303:7301"]
     volumes:
       - ./cluster.json:/etc/jobboard/cluster.json:ro
+      - ./cluster-insecure.json:/etc/jobboard/insecure.json:ro
       - secret:/var/lib/jobboard-secret:ro
       - node3:/var/lib/jobboard
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import kubernetes_validate
 import yaml
-from chart import ROOT, find, node_of, nodes_of, type_commands, without_app_protocols
+from chart import ROOT, find, nodes_of, type_commands, without_app_protocols
 
 DOCKERFILE = (ROOT / "Dockerfile").read_text()
 COMPOSE = ROOT / "Deploy/docker/compose.yaml"
@@ -33,17 +33,25 @@ def create_secret(folder):
 class DockerTests(unittest.TestCase):
     def test_image_runs_one_node_on_its_exposed_ports(self):
         source = re.search(r"^COPY (\S+) /etc/jobboard/cluster.json$", DOCKERFILE, re.M)[1]
-        node = node_of(json.loads((ROOT / source).read_text()), "0123456789ab")
+        (node,) = json.loads((ROOT / source).read_text())["nodes"]
         self.assertEqual(node["listen"], "0.0.0.0")
         self.assertIn(f"EXPOSE {node['peer_port']} {node['peer_port']}/udp {node['client_port']} {node['http_port']}", DOCKERFILE)
+
+    def test_the_files_for_older_volumes_differ_only_in_security(self):
+        def rest(name):
+            cluster = json.loads((COMPOSE.parent / f"{name}.json").read_text())
+            return {key: cluster[key] for key in cluster.keys() - {"tls", "access_file", "secret_file", "insecure"}}
+
+        for name in ("single-node", "cluster"):
+            self.assertEqual(rest(name), rest(f"{name}-insecure"))
 
     def test_compose_file_has_its_schema(self):
         subprocess.run([sys.executable, "-m", "check_jsonschema", "-q", "--builtin-schema", "compose-spec", COMPOSE], check=True)
 
     def test_each_service_runs_its_own_node(self):
-        cluster = json.loads((COMPOSE.parent / "cluster.json").read_text())
+        cluster = json.loads((COMPOSE.parent / "cluster-insecure.json").read_text())
         services = yaml.safe_load(COMPOSE.read_text())["services"]
-        self.assertIn(f"--file {cluster['secret_file']}", services.pop("secret")["entrypoint"][-1])
+        del services["secret"]
         self.assertEqual(len(services), len(cluster["nodes"]))
         nodes = nodes_of(repeat(cluster), [service["hostname"] for service in services.values()])
         for (name, service), node in zip(services.items(), nodes, strict=True):
@@ -140,6 +148,10 @@ class KubernetesTests(unittest.TestCase):
     def test_the_cluster_is_secure(self):
         # Without this key, a node that listens on all addresses requires TLS and an access file.
         self.assertNotIn("insecure", self.cluster)
+
+    def test_deleting_the_manifests_leaves_the_volumes(self):
+        self.assertFalse({"Namespace", "PersistentVolumeClaim"} & {each["kind"] for each in MANIFESTS})
+        self.assertNotIn("persistentVolumeClaimRetentionPolicy", self.nodes)
 
     def test_the_secret_has_the_files_of_the_cluster_file_and_no_others(self):
         paths = [*self.cluster["tls"].values(), self.cluster["access_file"]]

@@ -64,13 +64,13 @@ class ContainerTests(unittest.TestCase):
         statuses = [json.loads(line)["status"] for line in machine.run("jobboard status").splitlines()]
         self.assertEqual([member["datagrams"] for status in statuses for member in status["members"]], [True] * 9)
 
-    def test_compose(self):
+    def test_compose_with_older_volumes(self):
         def give_secrets(cluster, machines):
             for machine in machines:
                 machine.write(cluster["secret_file"], "0123456789abcdefghijklmnopqrstuvwxyzABCDEF\n")
                 machine.run(f"chown root:jobboard {cluster['secret_file']}; chmod 440 {cluster['secret_file']}")
 
-        self.run_cluster((ROOT / "Deploy/docker/cluster.json").read_text(), give_secrets)
+        self.run_cluster((ROOT / "Deploy/docker/cluster-insecure.json").read_text(), give_secrets)
 
     def test_kubernetes(self):
         def give_secrets(cluster, machines):

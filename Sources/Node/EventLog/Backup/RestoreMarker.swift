@@ -10,8 +10,7 @@ package enum RestoreMarker {
     /// Whether a restore may write the folder: it is empty, or holds an interrupted restore.
     package static func isWritable(_ disk: any Disk) throws(EventLogError) -> Bool {
         let names = try names(on: disk)
-        // The root of a file system has this folder.
-        return names.contains(FileNames.restoring) || names.allSatisfy { $0 == "lost+found" }
+        return names.contains(FileNames.restoring) || NewFolderNames.all.isSuperset(of: names)
     }
 
     /// Marks the folder durably, and removes what an interrupted restore has left. Precondition: `isWritable`.

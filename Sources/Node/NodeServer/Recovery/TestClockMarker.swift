@@ -11,7 +11,7 @@ enum TestClockMarker {
         guard hasTestClock else {
             throw NodeError(.usage, "data folder \(folder) belongs to a test node; add --test-clock, or use another folder")
         }
-        guard names.allSatisfy({ $0 == "lost+found" }) else {
+        guard NewFolderNames.all.isSuperset(of: names) else {
             throw NodeError(.usage, "--test-clock needs a new data folder, but \(folder) is not empty; choose one with --data")
         }
         disk.close(try disk.open(name, create: true))
