@@ -82,13 +82,14 @@ class InstallationTests(unittest.TestCase):
         self.assertNotEqual(self.machine.attempt("systemctl start jobboard").returncode, 0)
         self.assertEqual([self.machine.unit("jobboard", key) for key in ("SubState", "ExecMainStatus")], ["failed", "2"])
 
-    def test_commands_prefer_a_node_at_the_default_address_to_the_installed_cluster(self):
+    def test_reads_prefer_a_node_at_the_default_address_to_the_installed_cluster(self):
         run = self.machine.run
         run("""
             apt-get install ./*.deb
             sed 's/single/installed/; s/": 7/": 8/g' /usr/share/jobboard/single-node.json >/etc/jobboard/cluster.json
             systemctl start jobboard
-            jobboard post one""")
+            jobboard post one --config /etc/jobboard/cluster.json""")
+        self.assertEqual(self.machine.attempt("jobboard post two").returncode, 2)
         self.assertIn('"cluster":"installed"', run("jobboard status"))
         run("systemd-run --working-directory /srv jobboard serve")
         self.machine.wait("jobboard check readyz --http 127.0.0.1:7301")

@@ -34,9 +34,10 @@ class WalkTests(unittest.TestCase):
         self.assertIn('{"width":640}', own.run(use))
         self.assertEqual(first.unit("jobboard", "StatusText"), "Serving")
         own.variables = {"JOBBOARD_TLS_CA": "/srv/pki/ca.pem", "JOBBOARD_TOKEN_FILE": "/srv/ops.token"}
+        own.variables["JOBBOARD_CONFIG"] = "/etc/jobboard/cluster.json"
 
         # Nothing works without a token, and other users can't read the node's secrets.
-        self.assertEqual(first.attempt("jobboard post stranger").returncode, 6)
+        self.assertEqual(first.attempt("jobboard post stranger --config /etc/jobboard/cluster.json").returncode, 6)
         readable = first.run("cd /; runuser -u nobody -- find /etc/jobboard -type f -readable -printf '%f\\n' | sort")
         self.assertEqual(readable.split(), ["ca.pem", "cluster.json", "node-1.pem"])
 

@@ -16,8 +16,8 @@ package struct ClusterOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Client addresses of the nodes; one is enough to discover the rest. Default: \(defaultNode), or if nothing listens "
-                + "there, those in \(InstalledCluster.file).",
+            "Client addresses of the nodes; one is enough. Default: \(defaultNode), then \(InstalledCluster.file). "
+                + "If these are two clusters, writes have no default.",
             valueName: "host:port,…",
             variable: "JOBBOARD_NODES"))
     package var nodes: String?
@@ -56,7 +56,7 @@ package struct ClusterOptions: ParsableArguments {
     }
 
     private func clusterFile() throws -> ClusterConfiguration? {
-        try config.map(ClusterConfiguration.load) ?? (nodes == nil ? InstalledCluster.loadUnlessShadowed() : nil)
+        try config.map(ClusterConfiguration.load) ?? (nodes == nil ? InstalledCluster.loadAsDefault() : nil)
     }
 
     package func credentials() throws -> ClientCredentials { try credentials(try clusterFile()) }
