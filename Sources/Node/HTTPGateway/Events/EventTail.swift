@@ -13,6 +13,9 @@ final class EventTail: EventObserver {
     private static let kept = 8192
     /// A slice, and a page of events, end when their texts are this long. A single failure can have 16 KiB.
     static let sliceBytes = 256 << 10
+    /// Only the node knows when the events of a purged job lose their texts, so those up to a purge are left to it after this
+    /// time. That is enough for readers that keep up, and `erase-purged` takes longer.
+    private static let keptAfterPurge = TimeAmount.milliseconds(200)
 
     enum Slice {
         case events([JobEvent])
@@ -28,12 +31,21 @@ final class EventTail: EventObserver {
         /// The event with this position and those before it are not kept. Positions may have gaps.
         var forgotten: UInt64 = 0
         var events: Deque<JobEvent> = []
+        /// Positions up to which events are to be forgotten, and when.
+        var purges: Deque<(position: UInt64, due: NIODeadline)> = []
         /// Events since a reader last came. After `kept` of them none are kept, so that the tail costs nothing without readers.
         var unread = 0
         var counts = EventCounts()
         var readers = WaitingReaders<CheckedContinuation<Void, Never>>()
         /// Nil unless the gateway runs.
         var loop: (any EventLoop)?
+
+        mutating func forgetPurged() {
+            while let purge = purges.first, purge.due <= .now() {
+                purges.removeFirst()
+                while let first = events.first, first.position <= purge.position { forgotten = events.removeFirst().position }
+            }
+        }
     }
 
     private let state = NIOLockedValueBox(State())
@@ -82,8 +94,11 @@ final class EventTail: EventObserver {
     func add(_ events: Swift.Slice<EventPage>) {
         guard !events.isEmpty else { return }
         let last = events.base.position(at: events.endIndex - 1)
+        let hasPurge = events.indices.contains { events.base.kind(at: $0) == .purged }
         state.withLockedValue { state in
             state.counts.add(events)
+            state.forgetPurged()
+            if hasPurge { state.purges.append((last, .now() + Self.keptAfterPurge)) }
             state.last = last
             state.unread += events.count
             if state.unread > Self.kept, state.readers.isEmpty {
@@ -116,6 +131,7 @@ final class EventTail: EventObserver {
     func events(after position: UInt64, limit: Int) -> Slice {
         state.withLockedValue { state in
             state.unread = 0
+            state.forgetPurged()
             guard let last = state.last, position < last else { return .caughtUp }
             guard position >= state.forgotten else { return .tooOld }
             // By bisection: the first event after the position.
