@@ -85,12 +85,14 @@ def test_three_healthy_nodes_take_over_from_a_leader_whose_majority_has_a_full_d
             os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(folder).free)
 
         def fill_log():
-            cluster.succeed("post", "work", f'{{"data": "{os.urandom(60_000).hex()}"}}')
+            cluster.succeed("post", "work", "--details", "-", stdin=f'{{"data": "{os.urandom(500_000).hex()}"}}')
             return cluster.statuses()[2]["headroom"] in ("reserve", "exhausted")
 
         wait_for(fill_log, "node 2 to run short")
-        move(cluster, 4, told=[2, 3, 5])
-        move(cluster, 5, told=[2, 3, 4])
+        cluster.kill(4, 5)
+        cluster.list_nodes(4, 5)
+        cluster.write_file(hangup=[2, 3])
+        cluster.start(4, 5)
         wait_for(lambda: cluster.statuses()[3]["role"] == "leader", "node 3 to take over")
         wait_for(lambda: cluster.run(["post", "work"]).returncode == 0, "a post")
-        cluster.succeed("claim", "--who", "w")
+        cluster.succeed("claim", "--next", "--who", "w")
