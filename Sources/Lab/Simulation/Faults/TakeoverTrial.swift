@@ -22,7 +22,9 @@ package struct TakeoverTrial: Sendable {
         let first = try cluster.start()
         var cuts: [StopTrial.Cut] = []
         for near in hasBetterMajority ? [0] : [0, Self.healthy] {
-            for far in Self.distant { cuts += [.init(from: near, to: far, .everything), .init(from: far, to: near, .everything)] }
+            for far in Self.distant {
+                cuts += [.init(from: near, to: far, .everything), .init(from: far, to: near, .everything)]
+            }
         }
         if !fillsFirst { try cluster.cut(cuts, countedFrom: first) }
         try cluster.fillDisk(of: (first + Self.full) % 5)
