@@ -49,7 +49,8 @@ def older_volumes(machine):
     check_secure(machine)
     machine.run("docker rm -f jobboard")
 
-    machine.run(f"{COMPOSE} docker compose run --rm secret secret new --file /var/lib/jobboard-secret/secret; docker compose up -d")
+    machine.run(f"{COMPOSE} docker compose run --rm secret secret new --file /var/lib/jobboard-secret/secret")
+    machine.run(f"{COMPOSE} docker compose up -d")
     await_health(machine, 3)
     machine.run(f"{COMPOSE} {POST}; {SECURE_THREE}; {THREE_NODES}")
     check_secure(machine)

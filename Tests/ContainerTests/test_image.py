@@ -114,7 +114,7 @@ def test_a_file_with_insecure_is_used_as_it_is_and_its_backup_restores_to_a_secu
     assert node.run("count") == "3\n"
 
 
-def test_a_node_that_cannot_be_secured_does_not_start(engine):
+def test_a_node_does_not_start_without_a_certificate(engine):
     def refusal(node):
         done = node.attempt("jobboard", "serve")
         assert (done.returncode, done.stderr.count("\n")) == (2, 1), done
@@ -124,6 +124,10 @@ def test_a_node_that_cannot_be_secured_does_not_start(engine):
     assert "chown -R 10001:10001 /var/lib/jobboard" in refusal(single(engine))
     engine.volume("data").chmod(0o700)
     assert "'a_b' can't be in a certificate" in refusal(single(engine, JOBBOARD_HTTP_HOSTS="a_b"))
+
+    # A failed renewal, as on a full disk, leaves the certificate that there is.
+    single(engine).run("prepare")
+    assert "can't be in a certificate" in single(engine, JOBBOARD_HTTP_HOSTS="a_b").start().ready().log
 
 
 def test_compose_starts_a_secure_cluster(engine):
