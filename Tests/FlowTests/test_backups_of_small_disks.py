@@ -12,7 +12,7 @@ from backlog_proof import drain, post
 from flow import Flowing
 from jobboard._nodes import wait_for
 from test_large_details import COUNT, JOBS, damage, fill
-from test_losses import finish_large_jobs, started
+from test_losses import finish_large_jobs, restore, started
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="mounting needs root")
 
@@ -30,6 +30,10 @@ def disks(cluster: Flowing, sizes: dict[int, int]) -> Iterator[None]:
             mounts.callback(subprocess.run, ["umount", folder], check=True)
         mounts.callback(cluster.kill)
         yield
+
+
+def resize(cluster: Flowing, size: int) -> None:
+    subprocess.run(["mount", "-o", f"remount,size={size}", cluster.folder / "n1"], check=True)
 
 
 def fill_up(cluster: Flowing, node: int) -> None:
@@ -73,16 +77,23 @@ def test_full_nodes_that_all_lack_details_are_backed_up() -> None:
 
 def test_finished_jobs_get_a_tenth_of_the_disk_and_keep_that_on_a_smaller_one() -> None:
     with Flowing() as cluster, disks(cluster, {1: 5 * GIB}):
-        for size, expected in ((5 * GIB, GIB), (40 * GIB, 4 * GIB), (5 * GIB, 4 * GIB)):
-            subprocess.run(["mount", "-o", f"remount,size={size}", cluster.folder / "n1"], check=True)
-            cluster.start().position()
-            wait_for(lambda expected=expected: limit(cluster) == expected, "the limit")
-            wait_for(lambda expected=expected: str(expected) in cluster.succeed("log", "dump", "n1").stdout, "the plan")
-            cluster.stop(1)
+
+        def restart_on(size: int) -> int:
+            cluster.kill()
+            resize(cluster, size)
+            await_archives(cluster.start())
+            return limit(cluster)
+
+        def is_logged() -> bool:
+            cluster.succeed("backup", "jobs.backup")
+            return f"{4 * GIB}, as in the old cluster" in restore(cluster, finished_bytes=0).stderr
+
+        assert (restart_on(5 * GIB), restart_on(40 * GIB)) == (GIB, 4 * GIB)
+        wait_for(is_logged, "the log to have the limit")
+        assert restart_on(5 * GIB) == 4 * GIB
         cluster.settings["finished_bytes"] = 2 * GIB
-        cluster.write_file()
-        await_archives(cluster.start())
-        assert limit(cluster) == 2 * GIB
+        cluster.write_file([])
+        assert restart_on(5 * GIB) == 2 * GIB
 
 
 @pytest.mark.long
@@ -102,7 +113,7 @@ def test_a_restore_inherits_the_limit_and_refuses_a_disk_that_would_drop_the_arc
         await_archives(old)
         old.succeed("backup", "jobs.backup")
         new.refuse(1, "more for the node to keep the backup's archive", *new.restoring(old.folder / "jobs.backup", 1))
-        subprocess.run(["mount", "-o", "remount,size=200m", new.folder / "n1"], check=True)
+        resize(new, 200 * MIB)
         new.restore(old.folder / "jobs.backup")
         await_archives(new.start())
         assert (limit(new), len(new.ask("list", "--stored"))) == (8 * GIB, 16)

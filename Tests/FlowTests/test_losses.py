@@ -83,6 +83,16 @@ def test_a_loss_is_told_until_it_is_acknowledged() -> None:
         assert not any(are_told())
 
 
+def test_a_backup_fails_for_a_loss_that_it_is_the_first_to_meet() -> None:
+    with Flowing(snapshot_bytes=1 << 16) as cluster:
+        finish_large_jobs(started(cluster))
+        await_snapshots(cluster)
+        await_archives(cluster)
+        damage(min((cluster.folder / "n1").glob("finished-0*")))
+        done = cluster.run(["backup", "jobs.backup"])
+        assert done.returncode == 1 and "lacks the finished jobs" in done.stderr, done
+
+
 def test_replacing_a_more_generous_voter_warns_first() -> None:
     with Flowing(finished_bytes=1 << 30) as cluster:
         finish_large_jobs(started(cluster))
