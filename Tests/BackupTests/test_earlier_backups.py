@@ -102,6 +102,7 @@ def test_a_restored_cluster_keeps_its_source_and_older_states_replace_nothing() 
         board.kill()
         board.set_aside()
         board.restore(file, "--until", 3)
+        assert not [path for path in (file, *board.folder.glob("n1/**/*"), board.folder / "n1") if path.stat().st_mode & 0o077]
         assert "is kept as" in board.start().succeed("backup", file).stderr
         assert board.succeed("backup", file).stderr == ""
         assert [kept.read_bytes() for kept in board.folder.glob("jobs.backup.*")] == [source]

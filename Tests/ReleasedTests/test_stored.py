@@ -121,7 +121,9 @@ class StoredClusters(StoredCase):
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as old, Cluster(program()) as new:
                 before, file = contents(old.folder), new.folder / "stored.backup"
                 done = new.run(["backup", file, "--data", old.folder / "n1"])
-                self.assertEqual(done.returncode, 0, done)
+                # These have lost finished jobs, and their format can't record an acknowledgement.
+                has_loss = archive.name == "restored.tar.xz" and archive.parent.name in ("0.4.0", "format-4")
+                self.assertEqual((done.returncode, "acknowledge-loss" in done.stderr), (int(has_loss), has_loss), done)
                 self.assertEqual(contents(old.folder), before)
                 self.check_restore(new, file, expected_of(archive))
 
