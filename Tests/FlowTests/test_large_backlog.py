@@ -4,16 +4,13 @@ import itertools
 import os
 import re
 import shutil
-import subprocess
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from disks import MIB, SmallDisks, needs_root
 from flow import Flowing
 from jobboard._nodes import wait_for
-
-MIB = 1 << 20
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="mounting needs root")
 
 
 def resident_bytes(cluster, node):
@@ -74,13 +71,7 @@ def test_a_node_that_lost_its_disk_gets_a_snapshot_of_a_backlog_that_was_only_in
 
 @contextmanager
 def led_by_node_1(size, small_disks, **settings):
-    with Flowing(size, segment_bytes=16 * MIB, **settings) as cluster, ExitStack() as mounts:
-        for node in small_disks:
-            folder = cluster.folder / f"n{node}"
-            folder.mkdir()
-            subprocess.run(["mount", "-t", "tmpfs", "-o", "size=500m", "none", folder], check=True)
-            mounts.callback(subprocess.run, ["umount", folder], check=True)
-        mounts.callback(cluster.kill)
+    with SmallDisks(size, 500, small_disks, segment_bytes=16 * MIB, **settings) as cluster:
         cluster.start()
         if cluster.leader() != 1:
             cluster.ask("transfer-leader", 1)
@@ -155,8 +146,7 @@ def test_a_backlog_whose_details_never_fitted_on_the_disk_frees_it_when_it_is_dr
         fill(range(80))
         # Its details stay, so that every later snapshot needs some.
         assert post([batch_on_disk(-1)[0] | {"delay_ms": 86_400_000}])
-        with (cluster.folder / "n1/ballast").open("wb") as ballast:
-            os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(cluster.folder / "n1").free - 12 * MIB)
+        cluster.fill_disk(1, leaving=12 * MIB)
         fill(range(80, 1000))
         drain(cluster, details)
         wait_for(lambda: post(batch_on_disk(0)), "a post")
@@ -167,9 +157,7 @@ def test_a_backlog_whose_details_never_fitted_on_the_disk_frees_it_when_it_is_dr
 @pytest.mark.parametrize("is_away", [False, True])
 def test_a_follower_whose_disk_is_too_small_for_a_backlog_catches_up_once_that_is_drained(is_away):
     with led_by_node_1(3, [3], snapshot_bytes=16 * MIB) as cluster:
-        folder = cluster.folder / "n3"
-        with (folder / "ballast").open("wb") as ballast:
-            os.posix_fallocate(ballast.fileno(), 0, shutil.disk_usage(folder).free - 60 * MIB)
+        cluster.fill_disk(3, leaving=60 * MIB)
         if is_away:
             cluster.kill(3)
         details = {}
@@ -178,6 +166,6 @@ def test_a_follower_whose_disk_is_too_small_for_a_backlog_catches_up_once_that_i
             cluster.call("jobs", jobs)
         if is_away:
             cluster.start(3)
-        wait_for(lambda: shutil.disk_usage(folder).free < 6 * MIB, "a full disk")
+        wait_for(lambda: cluster.free(3) < 6 * MIB, "a full disk")
         drain(cluster, details)
         cluster.await_agreement()
