@@ -74,7 +74,7 @@ class Load:
         return self.shapes(number)[1].details(number) | {"fence": fence}
 
     def await_consumed(self, count: int) -> None:
-        """Waits for so many more jobs, and fails only if the workers make no progress."""
+        """Waits for `count` more jobs, and fails only if the workers make no progress."""
         goal = len(self.consumed) + count
         while (before := len(self.consumed)) < goal:
             wait_for(lambda: self.check() or len(self.consumed) > before, f"job {before + 1} to be consumed")
@@ -102,7 +102,7 @@ class Load:
 
     @contextmanager
     def measuring(self, calls: Calls | None = None) -> Iterator[Calls]:
-        """Counts the workers' calls that begin in the block. Those that are under way at its end are waited for."""
+        """Counts the workers' calls that begin in the block. Those that are still running at its end are waited for."""
         self._calls = calls = calls or Calls()
         yield calls
         self._calls, end = Calls(), time.monotonic()

@@ -67,7 +67,7 @@ class SmallDisks(Flowing):
         return shutil.disk_usage(self.data(node)).free
 
     def fill_disk(self, node: int, leaving: int = 0) -> None:
-        """Grows or shrinks somebody else's file until exactly so much is free."""
+        """Grows or shrinks another program's file until exactly so much is free."""
         with (self.data(node) / "ballast").open("ab") as ballast:
             while excess := self.free(node) - leaving:
                 size = os.fstat(ballast.fileno()).st_size
@@ -86,7 +86,7 @@ class SmallDisks(Flowing):
 
     @contextmanager
     def kept_full(self, node: int) -> Iterator[None]:
-        """Somebody else also takes whatever the node frees, and keeps it after the block."""
+        """Another program also takes whatever the node frees, and keeps it after the block."""
         stop = threading.Event()
 
         def keep() -> None:
