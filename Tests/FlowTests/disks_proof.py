@@ -101,6 +101,8 @@ class Chaos:
             return all(statuses[node]["position"] >= position and statuses[node]["headroom"] == "ample" for node in healthy)
 
         wait_for(have_recovered, f"nodes {sorted(healthy)} to recover")
+        lost = [part["lost"] for status in cluster.statuses().values() for part in status.get("archive", {}).values()]
+        assert not any(lost), "a part of the archive is lost"
         self.say(f"recovered after {time.monotonic() - start:.1f} s")
 
     def retained(self) -> set[int]:
@@ -178,7 +180,6 @@ def main() -> None:
             wait_for(lambda: time.sleep(0.5) or cluster.are_checks_ok(), "all checks to pass")
             await_space(cluster, fresh)
             chaos.audit(0)
-            assert not any(part["lost"] for status in cluster.statuses().values() for part in status["archive"].values())
         largest = max(cluster.taken(node, "*") for node in cluster.nodes)
     calm, one = chaos.calls[0], chaos.calls[1]
     print(f"{chaos.fills} disks filled, {cluster.kills} nodes killed, {len(load.refused)} posts refused")
