@@ -486,13 +486,13 @@ tests:
         alertname: JobboardArchiveShortOfSpace
         exp_alerts:
           - exp_labels: {cluster: c, node: "1", severity: warning}
-            exp_annotations: {summary: "Node 1 drops its copy of old results or events for lack of space."}
-      - {eval_time: 10m, alertname: JobboardArchiveShrinking, exp_alerts: []}
+            exp_annotations: {summary: "Node 1 is short of space for its copy of results or events."}
+      - {eval_time: 10m, alertname: JobboardArchiveFull, exp_alerts: []}
       - eval_time: 30m
-        alertname: JobboardArchiveShrinking
+        alertname: JobboardArchiveFull
         exp_alerts:
           - exp_labels: {cluster: c, severity: critical}
-            exp_annotations: {summary: "Cluster c is losing its oldest results or events for lack of space."}
+            exp_annotations: {summary: "Cluster c has no room to spare for results or events, and will refuse posts."}
   # The leader changes after five minutes.
   - interval: 1m
     input_series:

@@ -189,11 +189,11 @@ groups:
       - alert: JobboardArchiveShortOfSpace
         expr: max by (cluster, node) (jobboard_archive_short_of_space) == 1
         labels: {severity: warning}
-        annotations: {summary: "Node {{ $labels.node }} drops its copy of old results or events for lack of space."}
-      - alert: JobboardArchiveShrinking
+        annotations: {summary: "Node {{ $labels.node }} is short of space for its copy of results or events."}
+      - alert: JobboardArchiveFull
         expr: max by (cluster) (jobboard_archive_short_of_space) == 2
         labels: {severity: critical}
-        annotations: {summary: "Cluster {{ $labels.cluster }} is losing its oldest results or events for lack of space."}
+        annotations: {summary: "Cluster {{ $labels.cluster }} has no room to spare for results or events, and will refuse posts."}
       - alert: JobboardBackupOld
         expr: time() - (max by (cluster) (jobboard_last_backup_timestamp_seconds) > 0) > 26 * 3600
         for: 10m

@@ -1,3 +1,4 @@
+import Consensus
 import DiskSimulation
 import Foundation
 import Testing
@@ -250,7 +251,9 @@ import Testing
 
     @Test func `a full disk takes no events, and old ones make way for the log`() throws {
         let disk = SimulatedDisk()
-        let journal = try journal(disk, JournalOptions(maxBytes: 64 << 10, freeBytes: 10 << 10))
+        let reserve = DiskReserve(on: disk, DiskBudget(segmentBytes: 2 << 10))
+        let journal = EventJournal(on: disk, cluster: tag, options: JournalOptions(maxBytes: 64 << 10), reserve: reserve)
+        try journal.open()
         for number in 0..<50 as Range<UInt64> { try journal.append(block(number)) }
         disk.capacity = disk.usedSpace
         try journal.append(block(50))

@@ -132,23 +132,6 @@ import Testing
         #expect(try open(disk, options: Self.options).1.hardState == vote)
     }
 
-    /// The next snapshot must still fit, since snapshots allow the log to be compacted.
-    @Test func `a spare leaves room for the next snapshot`() throws {
-        let disk = SimulatedDisk()
-        let (log, _) = try open(disk, options: Self.options)
-        let snapshot = try disk.open("snapshot-00000001", create: true)
-        let bytes = UnsafeMutableRawBufferPointer.allocate(byteCount: 8000, alignment: 1)
-        defer { bytes.deallocate() }
-        bytes.initializeMemory(as: UInt8.self, repeating: 1)
-        try disk.write(snapshot, at: 0, UnsafeRawBufferPointer(bytes))
-        disk.capacity = disk.usedSpace + (16 << 10) + 9999
-        #expect(!log.wantsSpare() && log.needsSpare && log.headroom == .reserve)
-        disk.capacity += 1
-        #expect(log.wantsSpare() && log.headroom == .ample)
-        disk.capacity += 9000
-        #expect(log.wantsSpare(deferred: 4000) && !log.wantsSpare(deferred: 4001), "and for two of a backlog that has none yet")
-    }
-
     @Test func `a node opens its log on a full disk`() throws {
         let (disk, log) = try full()
         var written: [Entry] = []

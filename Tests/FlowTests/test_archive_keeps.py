@@ -18,8 +18,8 @@ DAY = 86400
 JOBS, OLD = Jobs("default", 3000, 2900), range(60)
 # The old jobs take several files.
 SMALL_FILES = {"snapshot_bytes": 1 << 16, "finished_bytes": 4 << 20}
-# Enough for the log, with segments of 8 MiB, but not for finished jobs.
-NEARLY_FULL = 48 << 20
+# Enough for the log, with segments of 8 MiB, but with no room to spare for the archive.
+NEARLY_FULL = 12 << 20
 FILLERS = Jobs("large", 500_000, 499_000, "filler")
 
 
@@ -95,12 +95,12 @@ def test_a_node_keeps_its_results_when_it_is_joined_by_two_whose_disks_are_too_s
         assert JOBS.unreadable(cluster, trickle.numbers) == []
 
 
-def test_the_third_node_keeps_everything_while_two_disks_are_nearly_full_and_they_copy_it_back():
+def test_one_nearly_full_node_leaves_its_old_files_to_the_others_and_copies_them_back():
     with Flowing(3, **SMALL_FILES) as cluster, faulty_disks(cluster):
         kept, trickle = files(with_old_jobs(cluster), 1), Trickle(cluster)
-        with disk_fault(cluster, "free", (2, 3), NEARLY_FULL):
-            trickle.await_short(2, 3)
-            wait_for(lambda: trickle.step() or all(min(kept) not in files(cluster, n) for n in (2, 3)), "giving up old files")
+        with disk_fault(cluster, "free", [3], NEARLY_FULL):
+            trickle.await_short(3)
+            wait_for(lambda: trickle.step() or min(kept) not in files(cluster, 3), "giving up old files")
             trickle.check_keeps(1, kept)
             assert JOBS.unreadable(cluster, trickle.numbers) == []
         wait_for(lambda: not any(part["short_of_space"] for part in archives(cluster).values()), "noticing the space")
@@ -110,17 +110,17 @@ def test_the_third_node_keeps_everything_while_two_disks_are_nearly_full_and_the
         assert not any(part["lost"] for part in archives(cluster).values())
 
 
-def test_posts_go_on_while_all_disks_are_nearly_full_and_the_status_counts_the_loss():
+def test_all_nodes_keep_their_files_while_all_disks_are_nearly_full():
     with Flowing(3, **SMALL_FILES) as cluster, faulty_disks(cluster):
-        trickle = Trickle(with_old_jobs(cluster))
-        with disk_fault(cluster, "free", cluster.nodes, NEARLY_FULL):
-            trickle.await_short(1, 2, 3)
-            wait_for(lambda: trickle.step() or JOBS.stored(cluster, 1, 0)[0] == 404, "the oldest history to go")
-        wait_for(lambda: not any(part["short_of_space"] for part in archives(cluster).values()), "noticing the space")
-        await_settled(cluster)
-        gone = JOBS.unreadable(cluster, trickle.numbers)
-        assert 0 in gone
-        wait_for(lambda: all(part["lost"] >= len(gone) for part in archives(cluster).values()), "counting the loss", 60)
+        kept, trickle = files(with_old_jobs(cluster), 1), Trickle(cluster)
+        # Node 1 runs short when no majority has room any more.
+        with disk_fault(cluster, "free", (2, 3), NEARLY_FULL):
+            trickle.await_short(2, 3)
+            with disk_fault(cluster, "free", [1], NEARLY_FULL):
+                trickle.await_short(1)
+                trickle.check_keeps(1, kept)
+                assert JOBS.unreadable(cluster, trickle.numbers) == []
+                assert not any(part["lost"] for part in archives(cluster).values())
 
 
 def test_the_log_stays_while_no_node_can_sync_its_archive_and_rebuilds_the_results():

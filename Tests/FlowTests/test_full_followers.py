@@ -66,7 +66,7 @@ def test_posts_are_refused_before_they_outgrow_a_full_follower_and_return_after_
         grow_log(cluster, filler, 30)
         # The other follower can't store what it fetches, and the check says so.
         cluster.start(3)
-        wait_for(lambda: "node 3 is copying the details" in cluster.run(["check", "details"]).stdout, "a warning")
+        wait_for(lambda: "node 3 lacks the details" in cluster.run(["check", "details"]).stdout, "a warning")
         assert sorted(drain(cluster, JOBS)) == list(range(count))
         wait_for(lambda: post(cluster, count), "a post")
         wait_for(lambda: cluster.run(["check", "details"]).returncode == 0, "the end of the warning")

@@ -108,7 +108,7 @@ def test_a_backlog_of_trashed_jobs_is_refused_with_a_remedy_that_lets_posts_in(s
         cluster.succeed("bulk", "trash", "--all", "--board", "mail", "--yes", "--wait")
         refused, check = refusal(cluster, jobs, count), cluster.run(["check", "details"])
         assert refused and check.returncode == 2
-        follow(cluster, refused if source == "refusal" else check.stdout)
+        follow(cluster, refused if source == "refusal" else check.stdout.replace("--board BOARD", "--board mail"))
         wait_for(lambda: not refusal(cluster, jobs, count), "a post")
         wait_for(cluster.are_checks_ok, "all checks to pass")
 
@@ -129,7 +129,7 @@ def test_a_new_node_that_posts_have_filled_reports_no_loss_of_finished_jobs(jobs
             # The members compare their archives twice a second.
             let_timers_run(cluster, 3)
             said = cluster.table() + cluster.run(["check", "archive"]).stdout + cluster.run(["check", "disk"]).stdout
-            clauses = re.split(r"[;\n]", said + cluster.log())
+            clauses = re.split(r"[;|\n]", said + cluster.log())
             assert [text for text in clauses if "finished" in text and re.search("lost|losing|drop", text)] == []
             assert cluster.statuses()[1]["archive"]["finished"]["lost"] == 0
             cluster.kill()

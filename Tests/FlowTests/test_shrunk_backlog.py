@@ -1,4 +1,4 @@
-"""No result is deleted to keep room for snapshots of a backlog that has shrunk."""
+"""The room for snapshots shrinks with a backlog, and its log is released."""
 
 from pathlib import Path
 
@@ -17,10 +17,7 @@ BACKLOG = Jobs("default", 250_000, 249_500, "large")
 
 
 def shrink_backlog(cluster: Flowing) -> list[Path]:
-    """A backlog of 105 MiB shrinks to a tenth. Returns the nodes' files of finished jobs.
-
-    The room for snapshots of the whole backlog would be 123 MiB, and that for the rest is 32 MiB.
-    """
+    """A backlog of 105 MiB shrinks to a tenth. Returns the nodes' files of finished jobs."""
     transfer(cluster, 1)
     JOBS.finish(cluster, OLD)
     # The details of a hook stay in memory, so a few jobs weigh as much as very many small ones.
@@ -50,23 +47,12 @@ def check_nothing_is_deleted(trickle: Trickle, kept: list[Path]) -> None:
     throughout(8, check)
 
 
-def test_all_nodes_keep_their_results_on_disks_that_are_too_small_for_the_former_backlog() -> None:
-    # The archive leaves eight segments free. That is as much as the leader wants for postponing, so a small backlog will do.
-    with Flowing(3, segment_bytes=128 * MIB) as cluster, faulty_disks(cluster):
-        kept = shrink_backlog(started(cluster))
-        trickle = Trickle(cluster)
-        with disk_fault(cluster, "free", cluster.nodes, (1024 + 90) * MIB):
-            check_nothing_is_deleted(trickle, kept)
-            wait_for(lambda: all(status["snapshot_index"] for status in cluster.statuses().values()), "snapshots")
-            assert JOBS.unreadable(cluster, trickle.numbers) == []
-
-
 def test_followers_keep_their_results_through_a_restart_and_a_tight_leader_releases_the_log() -> None:
     with Flowing(3) as cluster, faulty_disks(cluster):
         kept = shrink_backlog(started(cluster))
         trickle = Trickle(cluster)
         log = segments(cluster, cluster.nodes)
-        with disk_fault(cluster, "free", (2, 3), (64 + 90) * MIB):
+        with disk_fault(cluster, "free", (2, 3), 60 * MIB):
             cluster.kill(3)
             cluster.start(3).await_agreement()
             check_nothing_is_deleted(trickle, kept)

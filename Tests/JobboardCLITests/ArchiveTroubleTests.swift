@@ -39,7 +39,7 @@ import WireFormat
 
     @Test func `what is out of reach or being dropped is critical`() {
         #expect(Self.check { $0[1].unavailable = 9 }.state == .critical)
-        #expect(Self.check { $0[1].isClusterShort = true }.state == .critical)
+        #expect(Self.check { $0[1].isClusterShort = true }.state == .warning)
     }
 
     @Test func `what is at risk is a warning`() {
@@ -52,7 +52,7 @@ import WireFormat
         #expect(
             results.map(\.summary) == [
                 "fewer than a majority of the voters have the finished jobs of 1,200 positions",
-                "node 2 is still copying finished jobs", "node 2 drops old finished jobs for lack of space",
+                "node 2 is still copying finished jobs", "node 2 is short of space for finished jobs",
                 "the disk of node 3 is behind with the archive, or fails to store it; see its log",
                 "posts and consumes are held back, since too few nodes can store the archive",
                 "the members have yet to compare their archives",

@@ -48,7 +48,8 @@ struct ArchiveCluster {
     private var replies: [UInt64: [Response]] = [:]
     private var (request, sequence): (UInt64, UInt64) = (0, 0)
 
-    /// One node for each of the options; nil for one without an archive.
+    /// One node for each of the options; nil for one without an archive. Each runs short with 100 KiB left, half of which is its
+    /// reserve.
     init(
         _ options: [JournalOptions?] = Array(repeating: JournalOptions(maxBytes: 1 << 20), count: 3),
         format: DataFormat = .newest,
@@ -63,7 +64,9 @@ struct ArchiveCluster {
         change(&settings)
         for (id, options) in zip(ids, options) {
             let files = SimulatedDisk()
-            let service = try JournalService(on: files, cluster: "test", options: options ?? JournalOptions(), finished: options)
+            let service = try JournalService(
+                on: files, cluster: "test", options: options ?? JournalOptions(), finished: options,
+                reserve: DiskReserve(on: files, DiskBudget(segmentBytes: 25 << 10)))
             let found = try NodeRecovery.open(
                 on: SimulatedDisk(), node: id, voters: ids, settings: settings, options: EventLogOptions(segmentBytes: 1 << 20),
                 emptyLog: .beginning, journal: options == nil ? nil : service, seed: id.rawValue, now: moment)

@@ -10,7 +10,7 @@ import WireFormat
 
 /// Slow, failing and full disks cost no result that another node could keep.
 @Suite struct ArchiveDiskTests {
-    private static let roomy = JournalOptions(maxBytes: 1 << 20, freeBytes: 100 << 10)
+    private static let roomy = JournalOptions(maxBytes: 1 << 20)
 
     private func snapshot(_ cluster: inout ArchiveCluster) throws {
         #expect(try cluster.maintain(.snapshot, at: try #require(cluster.leader)))
@@ -71,15 +71,19 @@ import WireFormat
         }
     }
 
-    @Test func `the log that is kept for the archive never takes the disk's reserve`() throws {
+    @Test func `the log is kept for the archive, however short of space it is`() throws {
         var cluster = try ArchiveCluster([JournalOptions()])
         cluster.nodes[0].failsToSync = true
         try cluster.finish(0..<10)
         try snapshot(&cluster)
         #expect(cluster.nodes[0].snapshots.isEmpty)
-        try cluster.give(.headroom(.low), to: 0)
+        try cluster.give(.headroom(.reserve), to: 0)
         try snapshot(&cluster)
-        #expect(cluster.nodes[0].snapshots.count == 1)
+        #expect(cluster.nodes[0].snapshots.isEmpty)
+        cluster.nodes[0].failsToSync = false
+        try cluster.pass(500)
+        try snapshot(&cluster)
+        #expect(!cluster.nodes[0].snapshots.isEmpty)
     }
 
     @Test func `jobs that a disk fails to write are served from memory, and written later`() throws {
@@ -108,8 +112,9 @@ import WireFormat
         }
         #expect(try cluster.read([0, 50, 90]) == ["first"] && cluster.stored(0..<100, at: 2) == Array(0..<100))
         #expect(cluster.plan(.finished)?.first == 1 && cluster.plan(.finished)?.lost.isEmpty == true)
-        // Only as far as it must.
-        #expect(try !cluster.stored(0..<100, at: 0).contains(0) && cluster.stored(0..<100, at: 0).contains(90))
+        // Files go only as far as they must, and only if a majority has them.
+        #expect(try cluster.stored(0..<100, at: 0).contains(0) == (short == 2))
+        #expect(try short == 2 || cluster.stored(0..<100, at: 0).contains(90))
         let status = cluster.nodes[2].engine.status.archive[.finished]
         #expect(!status.isClusterShort && (status.details?.underReplicated ?? 0 > 0) == (short == 2))
         for node in 0..<short { cluster.nodes[node].files.capacity = .max }
@@ -118,21 +123,18 @@ import WireFormat
         #expect(cluster.nodes[2].engine.status.archive[.finished].details?.underReplicated == 0)
     }
 
-    @Test(arguments: [1, 3]) func `if no node has room, the oldest history goes and counts as lost`(count: Int) throws {
+    @Test(arguments: [1, 3]) func `if no node has room, results draw on the reserve and none is lost`(count: Int) throws {
         var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: count))
         for node in 0..<count { cluster.nodes[node].files.capacity = 160 << 10 }
-        for start in stride(from: 0, to: 100, by: 10) {
+        for start in stride(from: 0, to: 150, by: 10) {
             try cluster.finish(start..<start + 10, padding: 1000)
             try cluster.pass(500)
         }
         try cluster.pass(1000)
-        #expect(try cluster.read([0]) == ["forgotten"] && cluster.read([90]) == ["first"])
+        #expect(try cluster.read([0, 140]) == ["first"] && cluster.nodes[0].files.usedSpace > 130 << 10)
         let leader = try #require(cluster.leader)
         let status = cluster.nodes[leader].engine.status.archive[.finished]
-        #expect(status.isClusterShort && status.unacknowledged > 0 && cluster.nodes[leader].notices.contains(.clusterShortage))
-        #expect(try cluster.maintain(.acknowledgeLoss(.finished, try #require(status.details).lostPositions), at: leader))
-        try cluster.pass(200)
-        #expect(cluster.nodes.allSatisfy { $0.engine.status.archive[.finished].unacknowledged == 0 })
+        #expect(status.isClusterShort && status.lost == 0 && cluster.nodes[leader].notices.contains(.clusterShortage))
     }
 
     @Test func `writes go on when the only node with room has retired what the others can't write`() throws {

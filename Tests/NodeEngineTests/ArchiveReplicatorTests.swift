@@ -57,7 +57,7 @@ import WireFormat
         /// Lets time pass, and returns what the next round of upkeep may discard.
         mutating func expendable(
             after milliseconds: UInt64, _ own: ArchiveReport.Holding, hearing hear: (inout Node) -> Void
-        ) throws -> ArchiveOrders.Expendable {
+        ) throws -> DiscardOrder {
             context.now = Moment(monotonic: context.now.monotonic + milliseconds, wall: 1)
             hear(&self)
             let count = effects.count
@@ -103,17 +103,17 @@ import WireFormat
     @Test func `a short node relies only on a peer that had room after it heard of the shortage`() throws {
         let (own, roomy) = (Self.holding(1..<100, isShort: true), Self.holding(1..<100, synced: 1..<50))
         var node = Node(own)
-        #expect(try node.expendable(after: 500, own) { $0.hear(roomy, from: 2) } == ArchiveOrders.Expendable())
+        #expect(try node.expendable(after: 500, own) { $0.hear(roomy, from: 2) } == DiscardOrder())
         let allowed = try node.expendable(after: 500, own) { $0.hear(roomy, from: 2, echo: $0.lastReport) }
-        #expect(allowed.withRoom == RangeSet(1..<50) && allowed.lastResort.isEmpty)
+        #expect(allowed.withRoom == RangeSet(1..<50) && allowed.files.isEmpty, "files go only if a majority has them")
     }
 
-    @Test func `a short node that hears no peer gives up nothing until it has waited, and has a leader`() throws {
+    @Test func `a short node that hears no peer spares its reserve until it has waited, and has a leader`() throws {
         let own = Self.holding(1..<100, isShort: true)
         var node = Node(own)
-        #expect(try node.expendable(after: 500, own) { _ in }.lastResort.isEmpty)
-        #expect(try node.expendable(after: 5000, own) { $0.context.hasLeader = false }.lastResort.isEmpty)
-        #expect(try node.expendable(after: 500, own) { $0.context.hasLeader = true }.lastResort.contains(1))
+        #expect(try node.expendable(after: 500, own) { _ in }.use == .archive)
+        #expect(try node.expendable(after: 5000, own) { $0.context.hasLeader = false }.use == .archive)
+        #expect(try node.expendable(after: 500, own) { $0.context.hasLeader = true }.use == .neededArchive)
     }
 
     @Test func `nodes that keep nothing count neither for a majority nor against it`() {

@@ -39,14 +39,4 @@ import Testing
         file(through: 12, at: 4)
         #expect(keeping.areFiledElsewhere(through: 10, among: changing))
     }
-
-    @Test func `a copy from a peer becomes the node's own once its log has it too`() {
-        var cache = DetailsCache(limit: 0)
-        let (first, second) = (LargeDetails(key: 1, bytes: [1, 2, 3]), LargeDetails(key: 2, bytes: [4, 5]))
-        cache.keepUntilStored(first)
-        for details in [first, second] { cache.keepUntilStored(details, isFetched: true) }
-        #expect(cache.fetched == [2] && cache.ownBytes == 3)
-        cache.keepUntilStored(second)
-        #expect(cache.fetched.isEmpty && cache.ownBytes == 5)
-    }
 }

@@ -18,6 +18,19 @@ import Testing
         repair.synced(now: 0)
     }
 
+    @Test(arguments: [0, 1]) mutating func `a fetched copy counts only once it is synced`(stored: Int) {
+        repair.suspect()
+        _ = repair.next(now: 0, mayFetch: true)
+        repair.audited(repair.round, lacking: [DetailsReference(key: 7, length: 2000, checksum: 0)])
+        _ = repair.next(now: 0, mayFetch: true)
+        repair.fetched(repair.round, found: [7], lost: [], haveAllDenied: false)
+        repair.stored(repair.round, count: stored)
+        let step = repair.next(now: 0, mayFetch: true)
+        #expect(repair.absent == 1 && step == .sync)
+        repair.synced(now: 0)
+        #expect(repair.absent == 1 - stored && repair.isSettled == (stored == 1))
+    }
+
     @Test mutating func `lost details may come back until a round has heard every peer`() {
         round(haveAllDenied: false)
         round(haveAllDenied: false)

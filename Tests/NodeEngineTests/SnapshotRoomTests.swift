@@ -12,10 +12,11 @@ import WireFormat
 @Suite struct SnapshotRoomTests {
     /// Three nodes with ten results, and then a backlog of 800 KB that is only in the log.
     private func backlog() throws -> ArchiveCluster {
-        var cluster = try ArchiveCluster(Array(repeating: JournalOptions(maxBytes: 4 << 20, freeBytes: 100 << 10), count: 3)) {
+        var cluster = try ArchiveCluster(Array(repeating: JournalOptions(maxBytes: 4 << 20), count: 3)) {
             $0.limits.largeDetailsBytes = .max
             $0.snapshotBytes = 100 << 10
             $0.backlog.bytes = 50 << 10
+            $0.disk.segmentBytes = 1 << 10
         }
         try cluster.finish(0..<10)
         for number in 100..<140 {
@@ -35,12 +36,9 @@ import WireFormat
         try #require(cluster.nodes.flatMap(\.snapshots).isEmpty)
     }
 
-    /// The archives of these nodes learn of the room, find this much free space, and store another result.
+    /// The archives of these nodes find this much free space, and store another result.
     private func limit(_ cluster: inout ArchiveCluster, _ nodes: [Int], toFree bytes: UInt64) throws {
-        for node in nodes.map({ cluster.nodes[$0] }) {
-            node.service.leave(node.engine.snapshotRoom)
-            node.files.capacity = node.files.usedSpace + bytes
-        }
+        for node in nodes.map({ cluster.nodes[$0] }) { node.files.capacity = node.files.usedSpace + bytes }
         try cluster.finish(10..<11)
         try cluster.pass(50)
         for node in cluster.nodes { node.service.finished?.flush(isThorough: true) }
@@ -49,46 +47,49 @@ import WireFormat
 
     private func tellLeader(_ cluster: inout ArchiveCluster, freeBytes: UInt64) throws {
         var report = DiskReport()
-        report.freeBytes = freeBytes
+        report.spaceBytes = freeBytes
         try cluster.give(.diskReport(report), to: try #require(cluster.leader))
     }
 
-    @Test func `no result is deleted for snapshots of a backlog that has shrunk`() throws {
+    @Test func `the reserve covers a backlog that no snapshot has, and shrinks with it`() throws {
         var cluster = try backlog()
+        #expect((800_000...1_200_000).contains(cluster.nodes[0].engine.diskBudget.reserveBytes))
         try shrinkToATenth(&cluster)
-        try limit(&cluster, [0, 1, 2], toFree: 1 << 20)
-        for node in 0..<3 { #expect(try cluster.stored(0..<11, at: node) == Array(0..<11)) }
-        #expect(cluster.nodes.flatMap(\.snapshots).isEmpty, "that needs no help from the leader, which may be of 0.5.0")
+        #expect((80_000...250_000).contains(cluster.nodes[0].engine.diskBudget.reserveBytes))
     }
 
-    @Test func `a disk that suddenly gets tight waits for the snapshots that release the log of a shrunk backlog`() throws {
-        var cluster = try backlog()
-        try shrinkToATenth(&cluster)
-        try limit(&cluster, [0, 1, 2], toFree: cluster.nodes[0].engine.snapshotRoom.deferredBytes * 3 + (80 << 10))
-        for node in 0..<3 { #expect(try cluster.stored(0..<11, at: node) == Array(0..<11)) }
-    }
-
-    @Test func `no result is deleted for large details that take little space once they are compressed`() throws {
-        var cluster = try ArchiveCluster(Array(repeating: JournalOptions(maxBytes: 4 << 20, freeBytes: 100 << 10), count: 3))
-        try cluster.finish(0..<10)
+    @Test func `large details count as the log has compressed them`() throws {
+        var cluster = try ArchiveCluster { $0.disk.segmentBytes = 1 << 10 }
         for number in 100..<140 { try cluster.post(number) { $0.details = [34] + Array(repeating: 97, count: 20_000) + [34] } }
-        try limit(&cluster, [0, 1, 2], toFree: 1 << 20)
         #expect(cluster.nodes[0].engine.state.machine.largeDetailsBytes > 800_000)
-        for node in 0..<3 { #expect(try cluster.stored(0..<11, at: node) == Array(0..<11)) }
+        #expect((1...50_000).contains(cluster.nodes[0].engine.diskBudget.detailsBytes))
     }
 
-    @Test func `results still give way to the snapshots of a backlog that is there`() throws {
-        var cluster = try backlog()
-        try limit(&cluster, [0, 1, 2], toFree: 1 << 20)
-        for node in 0..<3 { #expect(try cluster.stored(0..<10, at: node).isEmpty) }
+    @Test(arguments: [false, true]) func `a node on its reserve gives up its older snapshot only for an intact one`(
+        isCorrupt: Bool
+    ) throws {
+        var cluster = try ArchiveCluster([JournalOptions()])
+        try cluster.finish(0..<10)
+        var engine = cluster.nodes[0].engine
+        let last = try #require(engine.replica.log.summary(at: engine.state.index))
+        let service = SnapshotService(on: SimulatedDisk(), settings: engine.settings)
+        let found: [EngineInput] = isCorrupt ? [.snapshotCorrupted(last.index, nil)] : []
+        var effects: [EngineEffect] = []
+        let inputs = [try service.write(engine.state, upTo: last)] + found + [.headroom(.reserve), .tick]
+        engine.step(inputs, at: engine.turn.now, into: &effects)
+        #expect(effects.contains { if case .release(last.index) = $0 { true } else { false } } == !isCorrupt)
     }
 
-    @Test func `snapshots resume before a node that keeps room for the former backlog runs short`() {
-        let room = SnapshotRoom(jobBytes: 29 << 20, stateBytes: 30 << 20, backlogBytes: 226 << 20)
-        #expect(!room.isAmple(freeBytes: 1160 << 20) && room.isAmple(freeBytes: 2 << 30))
-        #expect(room.deferredBytes == 30 << 20, "the log keeps room only for what is left")
-        let saved = SnapshotRoom(jobBytes: 29 << 20, stateBytes: 30 << 20, newestBytes: 400 << 20)
-        #expect(!saved.isAmple(freeBytes: 1300 << 20))
+    @Test func `uses run short in their order, whatever the sizes`() {
+        var random = SplitMix64(seed: 1)
+        for _ in 0..<1000 {
+            var budget = DiskBudget(segmentBytes: 8 << (10 + random.below(18)), ampleBytes: 1 << (10 + random.below(30)))
+            budget.snapshotBytes = random.below(1 << random.below(40))
+            budget.detailsBytes = random.below(1 << random.below(30))
+            let levels = DiskBudget.Use.allCases.map(budget.left)
+            #expect(zip(levels, levels.dropFirst()).allSatisfy(>), "\(budget)")
+            #expect(budget.left(by: .ordinary) == budget.reserveBytes && budget.left(by: .neededArchive) >= budget.snapshotBytes)
+        }
     }
 
     @Test func `a leader whose disk gets tight takes the two snapshots that release a shrunk backlog`() throws {
@@ -104,7 +105,7 @@ import WireFormat
         var cluster = try backlog()
         try tellLeader(&cluster, freeBytes: 2 << 30)
         try shrinkToATenth(&cluster)
-        try limit(&cluster, [cluster.followers[0]], toFree: 200 << 10)
+        try limit(&cluster, [cluster.followers[0]], toFree: 80 << 10)
         #expect(cluster.nodes.map(\.snapshots.count) == [1, 1, 1])
     }
 }

@@ -34,7 +34,8 @@ import WireFormat
         let snapshots = try SnapshotWorker(
             folder: folder, settings: settings, logger: logger, report: { _ in }, send: { _, _ in })
         let backups = BackupServer(
-            loop: loop, folder: folder, version: "", reserveBytes: 0, details: recovery.details.catalog, logger: logger,
+            loop: loop, folder: folder, version: "", reserve: recovery.log.reserve, details: recovery.details.catalog,
+            logger: logger,
             ask: { _ in }, reply: { _, _ in })
         let details = try DetailsWorker(recovery.details, folder: folder, cluster: 0, report: { _ in }, failed: { _ in })
         let context = PeerContext(

@@ -7,10 +7,8 @@ package struct DiskReport: Sendable, Equatable {
     package var rawBytes: UInt64 = 0
     package var storedBytes: UInt64 = 0
     package var diskBytes: UInt64 = 0
-    /// Nil until it is known.
-    package var freeBytes: UInt64?
-    /// What `lendSpare` would free.
-    package var spareBytes: UInt64 = 0
+    /// What is free, and what the reserve holds; nil until it is known.
+    package var spaceBytes: UInt64?
     package var syncs: UInt64 = 0
     package var syncP99Microseconds: UInt64 = 0
     package var syncTimes = TimeHistogram()

@@ -145,7 +145,9 @@ package struct Engine: Sendable {
         case .stalled: drive(.stalled)
         case .persisted(let number): drive(.persisted(upTo: number))
         case .loaded(let peer, let entries): drive(.loaded(for: peer, entries: entries))
-        case .diskReport(let disk): report.disk = disk
+        case .diskReport(let disk):
+            report.disk = disk
+            room.intake.diskReported()
         case .transfer(let peer, let transfer): receive(transfer, from: peer)
         case .snapshotTaken(let snapshot, let bytes): tookSnapshot(snapshot, storedBytes: bytes)
         case .snapshotUnreadable(let index, let reason): snapshotIsUnreadable(index, reason)
@@ -155,7 +157,9 @@ package struct Engine: Sendable {
             advanceFetch(of: snapshot) { [now = turn.now] in $0.stored(number, isRight: isRight, now: now.monotonic, &$1) }
         case .snapshotReady(let snapshot, let fetched, let bytes):
             snapshotIsReady(snapshot, fetched, storedBytes: bytes)
-        case .snapshotRepaired(let snapshot): snapshotRepaired(snapshot)
+        case .snapshotRepaired(let snapshot):
+            if snapshots.corrupt == snapshot.index { snapshots.corrupt = 0 }
+            snapshotRepaired(snapshot)
         case .snapshotCorrupted(let index, let snapshot): repairSnapshot(index, snapshot)
         case .snapshotFailed(let snapshot): giveUpFetch(of: snapshot, noPeerHasIt: false)
         case .blocksMissing(let missing): blocksMissing(missing)
@@ -229,6 +233,7 @@ package struct Engine: Sendable {
             }
         }
         if details.isInUse { tickDetails() }
+        if replica.headroom != .ample { freeOwnLog() }
         if !servesClients { reportOldFormat() }
         expireSilentSessions()
         proposeTickWhenDue()
@@ -257,14 +262,6 @@ package struct Engine: Sendable {
     }
 
     var isDriving: Bool { turn.outputs == nil }
-
-    private mutating func headroomChanged(_ own: DiskHeadroom) {
-        guard own != replica.headroom else { return }
-        if own != .ample, snapshots.wasSkipped { snapshots.schedule.requestMark() }
-        drive(.headroom(own))
-        room.disk = replica.clusterHeadroom
-        effects.append(.notice(.headroom(own)))
-    }
 
     private mutating func take(_ output: ReplicaOutput) {
         switch output {

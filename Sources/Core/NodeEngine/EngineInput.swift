@@ -115,8 +115,6 @@ package enum EngineEffect: Sendable {
     case release(through: LogIndex)
     /// Leave nothing of the entries so far in any file, once they are released; `logErased` answers. It is repeated.
     case eraseLog
-    /// Free the space of a spare segment, if the log can do without it, and prepare no other. False ends that.
-    case lendSpare(Bool)
     /// Record durably that the folder has this format, before any later write.
     case raiseFolder(to: DataFormat)
     /// A peer's data folder has grown older: remember that, durably.

@@ -65,6 +65,8 @@ package struct EngineSettings: Sendable {
     package var snapshotBytes: UInt64 = 64 << 20
     package var backlog = Backlog()
     package var details = DetailsSettings()
+    /// Without the sizes that depend on the state.
+    package var disk = DiskBudget(segmentBytes: 64 << 20)
     /// Events remembered so that a watch can resume.
     package var rememberedEvents = 100_000
     /// Requests that a leader remembers to have answered without an effect, at most.
@@ -119,7 +121,5 @@ extension EngineSettings {
         package var bytes = 64 << 20
         /// A smaller block may take a page of the disk, most of which a snapshot frees.
         package var minBlockBytes = 2048
-        /// Snapshots are put off only while the leader's disk has this much free space, besides the room for them.
-        package var freeBytes: UInt64 = 1 << 30
     }
 }

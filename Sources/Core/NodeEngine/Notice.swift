@@ -85,7 +85,6 @@ package enum Notice: Sendable, Equatable {
     case snapshotsDiffer(NodeID, index: LogIndex)
     case archive(ArchivePart, ArchiveChange)
     case details(DetailsChange)
-    /// Neither this node nor a majority has synced the archive up to a snapshot. `isForced`: it is taken anyway, since the log
-    /// is short of space.
-    case snapshotBeforeArchive(index: LogIndex, isForced: Bool)
+    /// Neither this node nor a majority has synced the archive up to a snapshot.
+    case snapshotSkipped(index: LogIndex)
 }

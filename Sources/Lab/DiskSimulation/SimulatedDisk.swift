@@ -21,6 +21,10 @@ package final class SimulatedDisk: Disk {
     package private(set) var counters = Counters()
     /// The maximum total size of all files, in bytes.
     package var capacity: UInt64
+    /// The capacity is a quota, which only a failed write reveals.
+    package var hidesCapacity = false
+    /// Another folder on the same disk, whose files count against the capacity too.
+    package weak var neighbour: SimulatedDisk?
     /// The number of calls until the power fails; nil for never. That call is started but fails, and all later ones fail until
     /// `crash`.
     package var callsUntilPowerLoss: Int?
@@ -32,6 +36,7 @@ package final class SimulatedDisk: Disk {
     private var files: [Int: SimulatedFile] = [:]
     private var folder = SimulatedFolder()
     private var open: [Int32: Int] = [:]
+    private var held: UInt64 = 0
     private var nextFile = 0
     private var nextHandle: Int32 = 0
     private var failures: [Call: DiskError.Reason] = [:]
@@ -78,6 +83,7 @@ package final class SimulatedDisk: Disk {
     package func empty() {
         files = [:]
         folder = SimulatedFolder()
+        held = 0
     }
 
     /// The folder's files, without a call that could fail.
@@ -194,7 +200,7 @@ package final class SimulatedDisk: Disk {
             files[number]!.write(callsUntilPowerLoss == nil ? half : bytes, at: Int(offset))
             throw error
         }
-        guard growth == 0 || usedSpace + growth <= capacity else { throw DiskError(.noSpace, "write: no space left") }
+        guard growth == 0 || growth <= unusedSpace else { throw DiskError(.noSpace, "write: no space left") }
         files[number]!.write(bytes, at: Int(offset))
         counters.bytesWritten += UInt64(bytes.count)
     }
@@ -235,13 +241,22 @@ package final class SimulatedDisk: Disk {
     package func freeSpace() throws(DiskError) -> UInt64 {
         try begin(.freeSpace, "folder")
         try refuseIfScarce(.freeSpace, "folder")
-        return capacity - min(capacity, usedSpace)
+        return hidesCapacity ? 1 << 50 : unusedSpace
     }
 
-    /// The total size of all files, in bytes.
-    package var usedSpace: UInt64 {
-        folder.seen.values.reduce(0) { $0 + UInt64(files[$1]!.count) }
+    package func heldSpace() -> UInt64 { held }
+
+    package func hold(_ bytes: UInt64) throws(DiskError) {
+        guard bytes <= held || bytes - held <= unusedSpace else { throw DiskError(.noSpace, "hold: no space left") }
+        held = bytes
     }
+
+    /// The total size of all files and of what is held, in bytes.
+    package var usedSpace: UInt64 {
+        folder.seen.values.reduce(held) { $0 + UInt64(files[$1]!.count) }
+    }
+
+    private var unusedSpace: UInt64 { capacity - min(capacity, usedSpace + (neighbour?.usedSpace ?? 0)) }
 
     private func number(_ file: FileID) throws(DiskError) -> Int {
         guard let number = open[file.rawValue], files[number] != nil else {

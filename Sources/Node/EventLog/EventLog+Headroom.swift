@@ -4,57 +4,41 @@ package import Consensus
 struct LogSpace {
     /// When last checked, free space was too low for another spare.
     var isTight = false
-    /// As of that check.
-    var freeBytes: UInt64?
+    /// It was too low for the reserve, too.
+    var lacksReserve = false
+    /// As of that check, the reserve included.
+    var bytes: UInt64?
     /// The last attempt to make a spare ran out of space, whatever the disk reports as free.
     var spareFailed = false
     /// A write waits because no segment could be made for it.
     var isBlocked = false
     var expectsGrowth = false
-    var isLent = false
-    /// As of the last check, further spares would take nothing that the archive or a snapshot needs.
+    /// As of the last check, further spares would take nothing that another use needs.
     var isRoomy = false
-    /// The newest snapshot's file name and size, from which the size of the next one is estimated.
-    private var snapshot: (name: String, bytes: UInt64)?
-
-    mutating func newestSnapshotBytes(on disk: any Disk) -> UInt64 {
-        let newest = ((try? disk.list()) ?? []).compactMap(FileNames.snapshotIndex).max().map(FileNames.snapshot)
-        guard let newest else { return 0 }
-        if snapshot?.name != newest, let file = try? disk.open(newest, create: false) {
-            if let bytes = try? disk.size(file) { snapshot = (newest, bytes) }
-            disk.close(file)
-        }
-        return snapshot?.bytes ?? 0
-    }
+    var reserve: DiskReserve
 }
 
-/// Handles a full disk without a failed write. Spare segments are made ahead of need. If there is no space for new ones, the
-/// ready spares serve as a reserve, and `headroom` tells how much of it is left. A write that would need a missing segment is
-/// refused as a whole and can be repeated.
+/// Handles a full disk without a failed write. Spare segments are made ahead of need. If there is no space for new ones, workers
+/// go on in the ready spares, and `headroom` tells how much of them is left. A write that would need a missing segment is refused
+/// as a whole and can be repeated.
 extension EventLog {
     /// How much the log can still accept.
     package var headroom: DiskHeadroom {
         let lacksSpace = space.isTight || space.spareFailed
-        guard needsSpare else { return lacksSpace ? .low : .ample }
+        guard needsSpare else { return space.lacksReserve ? .reserve : lacksSpace ? .low : .ample }
         guard lacksSpace || space.isBlocked else { return .ample }
         guard spares.isEmpty else { return .reserve }
         let left = segments.last.capacity - segments.tail
         return space.isBlocked || left < options.segmentBytes / 4 ? .exhausted : .reserve
     }
 
-    /// As `wantsSpare` has found it last.
-    package var freeBytes: UInt64? { space.freeBytes }
+    /// The node's space with its reserve, as `wantsSpare` has found it last.
+    package var spaceBytes: UInt64? { space.bytes }
 
-    /// What `lendSpare` would free. The log needs two files, since it can release a segment only once it writes to another.
-    package var removableSpareBytes: UInt64 {
-        !spares.isEmpty && segments.files.count + spares.count > 2 ? options.segmentBytes : 0
-    }
-
-    /// Leaves the space of one spare to other files. The disk counts as tight until a call with false, or the next spare would
-    /// take that space first.
-    package func lendSpare(_ isLent: Bool) {
-        space.isLent = isLent
-        if isLent, removableSpareBytes > 0 { spares.trim(to: spares.count - 1, on: disk) }
+    /// Shared with the other writers of the folder.
+    package var reserve: DiskReserve {
+        get { space.reserve }
+        set { space.reserve = newValue }
     }
 
     /// While this is set and the disk has plenty of space, more released segments are kept, which saves filling new ones.
@@ -65,25 +49,28 @@ extension EventLog {
 
     var spareLimit: Int { space.expectsGrowth && space.isRoomy ? 8 * options.maxSpares : options.maxSpares }
 
-    /// Checks the free space. If the result is true, the caller should make a spare now and then call `spareEnded`.
-    ///
-    /// A spare is made only if the next snapshot still fits afterwards, since snapshots allow the log to be compacted. If the
-    /// free space can't be determined, the last known state is kept.
-    ///
-    /// `deferred`: the size of a backlog that no snapshot has yet. It takes two snapshots to release its log.
-    package func wantsSpare(deferred: UInt64 = 0) -> Bool {
-        guard let free = try? disk.freeSpace() else { return needsSpare }
-        space.freeBytes = free
-        let budget = DiskBudget(newestBytes: space.newestSnapshotBytes(on: disk), deferredBytes: deferred)
-        space.isRoomy = free >= budget.forExtraSpares(of: options.segmentBytes)
+    /// Checks the free space, and renews the reserve. If the result is true, the caller should make a spare now and then call
+    /// `spareEnded`. If the free space can't be determined, the last known state is kept.
+    package func wantsSpare() -> Bool {
+        // These come before the reserve, since the log can release a segment only once it writes to another.
+        let lacksFiles = segments.files.count + spares.count <= options.readySpares
+        guard let bytes = try? lacksFiles ? reserve.room(for: .freeing) : reserve.renew(), let held = try? disk.heldSpace() else {
+            return needsSpare
+        }
+        let budget = reserve.budget
+        space.bytes = bytes
+        space.isRoomy = budget.room(for: .extraSpares, in: bytes) > 0
         spares.trim(to: max(spareLimit, options.readySpares), on: disk)
-        space.isTight = space.isLent || free < budget.forSpare(of: options.segmentBytes)
+        space.isTight = (lacksFiles ? bytes - min(bytes, held) : budget.room(for: .ordinary, in: bytes)) < options.segmentBytes
+        space.lacksReserve = bytes < budget.reserveBytes
+        if !needsSpare { space.spareFailed = false }
         return needsSpare && !space.isTight
     }
 
     /// Called after an attempt to make a spare; `failure` is nil if it succeeded. Throws like `adoptSpares`.
     package func spareEnded(_ failure: DiskError.Reason?) throws(EventLogError) {
         if failure != .transient { space.spareFailed = failure == .noSpace }
+        if failure == .noSpace { reserve.ranShort(of: 0, for: .ordinary) }
         try adoptSpares()
     }
 
@@ -101,7 +88,18 @@ extension EventLog {
         }
         var done = 0
         do throws(EventLogError) {
-            while done < writes.count, try appendIfFits([writes[done]]) { done += 1 }
+            while done < writes.count {
+                if try appendIfFits([writes[done]]) {
+                    done += 1
+                    continue
+                }
+                // A reset replaces the entries that wait before it, and lets the log release all of its segments.
+                guard let last = writes[(done + 1)...].lastIndex(where: { $0.reset != nil }) else { break }
+                var reset = writes[last]
+                reset.hardState = writes[done...last].compactMap(\.hardState).last
+                guard try appendIfFits([reset]) else { break }
+                done = last + 1
+            }
         } catch {
             // Return the number of completed writes, so that the caller doesn't repeat them.
             guard error.code == .transient, done > 0 else { throw error }
@@ -130,12 +128,13 @@ extension EventLog {
             try findSpares()
             while spares.count < needed {
                 // Check first: a failed attempt would temporarily take the remaining space from other processes.
-                guard try disk.freeSpace() >= options.segmentBytes else {
+                guard try reserve.room(for: .ordinary) >= options.segmentBytes else {
                     throw DiskError(.noSpace, "no space is left for another log segment")
                 }
                 try makeSpare()
             }
         } catch {
+            if error.reason == .noSpace { reserve.ranShort(of: 0, for: .ordinary) }
             throw EventLogError(error)
         }
     }

@@ -13,7 +13,7 @@ package final class EventLog {
     var record: FolderRecord
     var segments: SegmentWriter
     var spares = SpareSegments()
-    var space = LogSpace()
+    var space: LogSpace
     var erasure: LogErasure?
     var patches: PatchFiles
     var state: LogState
@@ -34,6 +34,7 @@ package final class EventLog {
         segments = SegmentWriter(
             Array(held), firstNumber: record.superblock.notes?.firstSegment ?? held.first?.number ?? 1, tail: scan.tailOffset,
             sequence: scan.sequence)
+        space = LogSpace(reserve: DiskReserve(on: disk))
         patches = PatchFiles(reading.patches)
         state = scan.state
         holes = LogHoles(scan)

@@ -114,14 +114,14 @@ package final class NodeServer: Service {
             details = try DetailsWorker(
                 recovered.details, folder: dataFolder, cluster: recovered.log.cluster, report: { relay.pass($0) },
                 failed: { ending.yield(.broken($0)) })
-            snapshots = try snapshotWorker(relay)
+            snapshots = try snapshotWorker(relay, recovered.log.reserve)
         } catch {
             recovered.log.close()
             try await group.shutdownGracefully()
             throw error
         }
         let backups = BackupServer(
-            loop: loop, folder: dataFolder, version: context.version, reserveBytes: 4 * configuration.segmentBytes,
+            loop: loop, folder: dataFolder, version: context.version, reserve: recovered.log.reserve,
             details: recovered.details.catalog, logger: logger, ask: { relay.pass($0) }, reply: { relay.reply($1, to: $0) })
         let storage = StorageWorkers(
             disk: disk, snapshots: snapshots, journal: journal, details: details, backups: backups, settings: recovered.settings)
@@ -280,10 +280,11 @@ package final class NodeServer: Service {
         }
     }
 
-    private func snapshotWorker(_ relay: InputRelay) throws(NodeError) -> SnapshotWorker {
+    private func snapshotWorker(_ relay: InputRelay, _ reserve: DiskReserve) throws(NodeError) -> SnapshotWorker {
         do {
             return try SnapshotWorker(
-                folder: dataFolder, settings: configuration.engineSettings(), logger: logger, report: { relay.pass($0) },
+                folder: dataFolder, settings: configuration.engineSettings(), reserve: reserve, logger: logger,
+                report: { relay.pass($0) },
                 send: { relay.send($1, to: $0) })
         } catch {
             throw NodeError(.usage, "data folder: \(error.description)")

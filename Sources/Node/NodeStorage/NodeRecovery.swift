@@ -34,18 +34,18 @@ package struct NodeRecovery {
     /// `lacking`: an opening of the folder that another node has recorded and that the folder does not know.
     ///
     /// `journal`: the event journal of the same folder; receives the events that it lacks. `detailsDisk`: the same folder once
-    /// more, if another thread is to write its large details.
+    /// more, if another thread is to write its large details. `reserve`: the one that the journal has.
     ///
     /// Throws `DiskError`, `EventLogError` and `ApplyError`; `damaged` if there is no peer that could help, or if it is
     /// impossible to tell what was acknowledged.
     package static func open(
         on disk: any Disk, node: NodeID, voters: [NodeID], settings: EngineSettings, options: EventLogOptions,
         chunkBytes: Int = SnapshotContents.usualChunkBytes, emptyLog: EmptyLog = .unexplained,
-        lacking: OpeningMark? = nil, journal: JournalService? = nil, detailsDisk: (any Disk)? = nil, seed: UInt64,
-        now: Moment
+        lacking: OpeningMark? = nil, journal: JournalService? = nil, detailsDisk: (any Disk)? = nil,
+        reserve: DiskReserve? = nil, seed: UInt64, now: Moment
     ) throws -> Found {
         let identity = LogIdentity(cluster: settings.cluster, node: node.rawValue)
-        let snapshotService = SnapshotService(on: disk, settings: settings, chunkBytes: chunkBytes)
+        let snapshotService = SnapshotService(on: disk, settings: settings, chunkBytes: chunkBytes, reserve: reserve)
         var start = Start()
         var luck = SplitMix64(seed: seed ^ 0x4f50_454e)
         let verified = VerifiedBlocks(limit: Int(clamping: settings.replica.memoryBytes / 2))
@@ -63,6 +63,7 @@ package struct NodeRecovery {
                 start.reason = RepairStatus.emptyLog
             }
         }
+        if let reserve { log.reserve = reserve }
         do {
             let founders = recovery.founders.map { NodeID($0) }
             guard let suffix = start.log else {
@@ -75,7 +76,7 @@ package struct NodeRecovery {
                     FolderRepair(repair, log: log, snapshots: snapshotService, candidates: settings.combinedCandidates))
             }
             if recovery.missing?.indexes.last == recovery.last.index { try reset(log) }
-            let details = try DetailsService(on: detailsDisk ?? disk, settings: settings)
+            let details = try DetailsService(on: detailsDisk ?? disk, settings: settings, reserve: reserve)
             if voters.count > 1 { try start.goBackIfLacking(details, in: suffix, snapshotService) }
             let engine = try recover(
                 suffix, start.snapshot, log, verified, node: node, voters: founders, settings: settings, journal: journal,

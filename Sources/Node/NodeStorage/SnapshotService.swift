@@ -24,8 +24,9 @@ package final class SnapshotService {
     /// `cluster`: its number in blocks, if `settings` may lack its name.
     package init(
         on disk: any Disk, settings: EngineSettings, cluster: UInt64? = nil, chunkBytes: Int = SnapshotContents.usualChunkBytes,
-        pageBytes: Int = 4 << 20
+        pageBytes: Int = 4 << 20, reserve: DiskReserve? = nil
     ) {
+        let disk = DiskShare(of: disk, reserve, for: .freeing)
         self.disk = disk
         self.pageBytes = pageBytes
         self.settings = settings
@@ -223,7 +224,13 @@ package final class SnapshotService {
         guard let receiver, receiver.contents.last == snapshot.last else {
             return .chunkStored(snapshot, number: number, isRight: false)
         }
-        return .chunkStored(snapshot, number: number, isRight: try receiver.put(stored, number: number))
+        do {
+            return .chunkStored(snapshot, number: number, isRight: try receiver.put(stored, number: number))
+        } catch {
+            // The node's own next snapshot may fit.
+            if error.code == .noSpace { self.receiver.take()?.discard() }
+            throw error
+        }
     }
 
     /// Makes the fetched snapshot durable and reads its state, unless it only replaces a corrupt file. Throws `EventLogError`,
@@ -233,8 +240,12 @@ package final class SnapshotService {
         if reading?.contents.last.index == snapshot.index { stopReading() }
         if let receiver {
             self.receiver = nil
-            defer { receiver.close() }
-            _ = try receiver.finish()
+            do throws(EventLogError) {
+                _ = try receiver.finish()
+            } catch {
+                if error.code == .noSpace { receiver.discard() } else { receiver.close() }
+                throw error
+            }
         }
         guard readingState else { return .snapshotRepaired(snapshot) }
         let file = try store.open(snapshot.index)

@@ -12,6 +12,7 @@ import Simulation
 ///     MutantHunt stops NODES SEEDS [FIRST]       the stops that `check quorum` approves under random cuts
 ///     MutantHunt takeover SEEDS [FIRST]          a leader that is cut off from two of five nodes, while a third is full
 ///     MutantHunt room SEEDS [FIRST]              backlogs that are drained with tight memory or disks
+///     MutantHunt laws SEEDS [FIRST]              the same with disks that others fill to the last byte
 ///     MutantHunt log SEEDS [FIRST]               one log on one disk, with the same seeds
 ///     MutantHunt search NAME                     all states within the bounds of that name
 ///
@@ -45,6 +46,9 @@ import Simulation
         case ("room", 2...3):
             var tally = RoomTrial.Tally()
             sweep(words[1...]) { try RoomTrial(seed: $0).run(into: &tally) }
+        case ("laws", 2...3):
+            var tally = DiskTrial.Tally()
+            sweep(words[1...]) { try DiskTrial(seed: $0).run(into: &tally) }
         case ("details", 2...3): sweep(words[1...]) { _ = try DetailsTrial(seed: $0).run() }
         case ("log", 2...3):
             sweep(words[1...]) { try LogTrial.run(seed: $0) }
@@ -90,7 +94,7 @@ import Simulation
 
     private static func usage() -> Never {
         say("usage: MutantHunt simulator|members|flow|archive|workflows|sickness|disks|stops NODES SEEDS [FIRST]")
-        say("       MutantHunt takeover|room|log SEEDS [FIRST] | search NAME")
+        say("       MutantHunt takeover|room|laws|details|log SEEDS [FIRST] | search NAME")
         exit(64)
     }
 

@@ -66,7 +66,7 @@ extension TestWorld {
         case .notice, .raiseFolder: break
         case .halt(let reason): preconditionFailure("node \(nodes[node].id) halted: \(reason)")
         case .answer, .takeSnapshot, .journal, .openSnapshot, .storeChunk, .repair, .combine, .finishSnapshot, .release, .meet,
-            .backup, .eraseLog, .lendSpare, .details:
+            .backup, .eraseLog, .details:
             preconditionFailure(
                 "\(effect) of a node that takes no snapshots or backups, keeps no journal and has no corrupt blocks")
         }

@@ -4,7 +4,7 @@ extension Replica {
     /// before it. Entries of earlier terms are never committed by counting replicas (figure 8).
     mutating func advanceCommit(_ outputs: inout [ReplicaOutput]) {
         guard case .leader(let leadership) = role else { return }
-        let reached = members.quorumValue(own: disk.durableIndex) { leadership.followers[$0].match }
+        let reached = min(members.quorumValue(own: disk.durableIndex) { leadership.followers[$0].match }, lastApplicable)
         guard reached > commit, log.term(at: reached) == term else { return }
         commit = reached
         noteCommittedConfiguration()

@@ -156,7 +156,7 @@ extension Replica {
     }
 
     mutating func follow(commit leaderCommit: LogIndex, _ outputs: inout [ReplicaOutput]) {
-        let limit = commitLimit(leaderCommit)
+        let limit = min(commitLimit(leaderCommit), lastApplicable)
         guard limit > commit else { return }
         commit = limit
         noteCommittedConfiguration()

@@ -24,6 +24,36 @@ extension Replica {
         return leadership.followers.allSatisfy { $0.headroom ?? .ample == .ample }
     }
 
+    package var areAllDisksAmple: Bool { headroom == .ample && areFollowersDisksAmple }
+
+    /// Rounds of heartbeats: the last one that was sent, and the last that a majority with room for posts has answered.
+    package typealias RoomRounds = (sent: UInt64, confirmed: UInt64)
+
+    package var roomRounds: RoomRounds {
+        guard case .leader(let leadership) = role else { return (0, 0) }
+        let confirmed = members.quorumValue(own: leadership.round) { slot in
+            leadership.followers[slot].headroom?.isShort == false ? leadership.followers[slot].round : 0
+        }
+        return (leadership.round, confirmed)
+    }
+
+    /// A follower is short of space, and still takes entries.
+    package var hasFullFollower: Bool { hasShortFollower { !isStalled($0) } }
+
+    /// One takes no more, and this leader has no snapshot that would let it skip them.
+    package var hasFollowerAwaitingSnapshot: Bool { hasShortFollower { isStalled($0) && offer(after: $0.match) == nil } }
+
+    private func hasShortFollower(where isMeant: (Progress) -> Bool) -> Bool {
+        guard case .leader(let leadership) = role else { return false }
+        return leadership.followers.contains { $0.headroom?.isShort == true && isMeant($0) }
+    }
+
+    func isStalled(_ follower: Progress) -> Bool { now.monotonic - follower.lastProgress > progressTimeout(of: follower) }
+
+    /// A node that is short of space applies only what its own log has. Its log may stop growing at any write, and only a
+    /// snapshot of entries in it can release it.
+    var lastApplicable: LogIndex { headroom.isShort ? disk.durableIndex : .max }
+
     /// The lowest memory limit of this leader and of all voters that it has heard in this term, as in
     /// `ReplicaSettings.memoryBytes`; nil if none has a limit, or if this node does not lead. A voter that falls silent keeps
     /// its limit, since it has to load the same state when it comes back.

@@ -56,8 +56,7 @@ extension Replica {
 
     /// A follower whose disk takes no more entries never learns that its jobs have ended. A snapshot frees their space.
     private func skipsToSnapshot(_ follower: inout Progress) -> Bool {
-        guard now.monotonic - follower.lastProgress > progressTimeout(of: follower), offer(after: follower.match) != nil
-        else { return false }
+        guard isStalled(follower), offer(after: follower.match) != nil else { return false }
         if case .streaming = follower.mode { follower.startProbing(from: follower.match + 1) }
         return offer(after: follower.next - 1) != nil
     }

@@ -49,7 +49,7 @@ extension Replica {
     /// Ends a fetch that failed. If the disk is short of headroom, the next attempt has to wait: it would most likely fail
     /// again after all pieces were sent.
     mutating func fetchFailed(_ failed: SnapshotReference) {
-        guard snapshots.endFetch(of: failed), headroom.isShort else { return }
+        guard snapshots.endFetch(of: failed), headroom != .ample else { return }
         snapshots.wait(until: now.monotonic + 2 * settings.electionTimeout)
     }
 

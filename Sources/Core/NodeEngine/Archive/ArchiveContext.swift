@@ -17,8 +17,8 @@ struct ArchiveContext: Sendable {
     var time: UInt64 = 0
     var lastEvent: UInt64 = 0
     var hasLeader = true
-    /// The log is about to need the disk's reserve.
-    var isLogShort = false
+    /// The node's disk is nearly full.
+    var isDiskShort = false
     /// The folder has the format too. A node can apply the entry that raises it before its own disk has that entry.
     var isFormatDurable = true
 

@@ -1,4 +1,5 @@
 package import BoardState
+package import Primitives
 
 /// What a node's files must know for their upkeep.
 package struct ArchiveOrders: Sendable {
@@ -10,25 +11,15 @@ package struct ArchiveOrders: Sendable {
         package var abandoned: PerPart<RangeSet<UInt64>>?
     }
 
-    /// The positions that a node may let go of if its disk can't keep them.
-    package struct Expendable: Sendable, Equatable {
-        /// A majority has synced them.
-        package var onMajority = RangeSet<UInt64>()
-        /// For a disk that is short of space: a node with room has synced them.
-        package var withRoom = RangeSet<UInt64>()
-        /// For the same: no reachable node with room would take them.
-        package var lastResort = RangeSet<UInt64>()
-        /// For blocks that such a disk can't write: the nodes with room have retired them, and so will never sync them.
-        package var retired = RangeSet<UInt64>()
-    }
-
     /// The files were given the positions before these.
     package let ends: PerPart<UInt64>
     /// The first positions that the cluster keeps.
     package let firsts: PerPart<UInt64>
     /// What a limit that the cluster file doesn't set must be at least, in bytes.
     package let inheritedBytes: PerPart<UInt64>
-    package let expendable: PerPart<Expendable>
+    /// The cluster's format is older than 7.
+    package let mayGoBack: Bool
+    package let expendable: PerPart<DiscardOrder>
     /// The current log time, and the time of the last event.
     package let time: UInt64
     package let lastEvent: UInt64

@@ -33,6 +33,8 @@ struct ArchiveReplicator: Sendable {
     private var logged = ArchiveStatus()
     /// No majority keeps up, so posts and consumes must wait.
     private(set) var holdsBackWrites = false
+    /// No reachable node has room to spare for finished jobs.
+    private(set) var lacksRoom = false
 
     /// `mark`: random, to tell this process's messages from an earlier one's.
     init(id: NodeID, _ settings: EngineSettings, mark: UInt64) {
@@ -90,6 +92,7 @@ struct ArchiveReplicator: Sendable {
         let orders = ArchiveOrders(
             ends: context.ends, firsts: PerPart { context.plans[$0]?.first ?? 0 },
             inheritedBytes: PerPart { context.plans[$0]?.inheritedBytes(of: reports.id, in: context.configuration) ?? 0 },
+            mayGoBack: context.format < .seven,
             expendable: PerPart { reports.expendable($0, context) }, time: context.time, lastEvent: context.lastEvent,
             isFetching: questions.isFetching, erasure: erasure.takeOrders(context, hidden: hidden),
             erasedEvents: context.plans[.events]?.erased ?? 0,
@@ -121,6 +124,7 @@ struct ArchiveReplicator: Sendable {
         reports.setOwn(report)
         if ArchivePart.allCases.contains(where: { old?[$0].isShort != report[$0].isShort }) {
             sendReport(context, into: &effects)
+            if progress.stuck != PerPart(all: 0) { hurryUpkeep() }
         }
         questions.startFetch(reports, context, into: &effects)
     }
@@ -180,10 +184,7 @@ struct ArchiveReplicator: Sendable {
             if !context.hasArchive { queue.overflow = PerPart(all: RangeSet()) }
             return .proceed
         }
-        guard hasSynced, isLate else { return .wait }
-        guard context.isLogShort else { return .skip }
-        queue.overflow = PerPart(all: RangeSet())
-        return .force
+        return hasSynced && isLate ? .skip : .wait
     }
 
     /// Whether each page before the ticket is synced, here or by a majority, or was discarded under an order.
@@ -219,6 +220,7 @@ struct ArchiveReplicator: Sendable {
     mutating func take(_ report: ArchiveReport, from peer: NodeID, _ context: ArchiveContext, into effects: inout [EngineEffect])
     {
         if report.wantsSync, reports.last(of: peer)?.wantsSync != true { hurryUpkeep() }
+        if report[.finished].isShort, reports.last(of: peer)?[.finished].isShort != true { hurryUpkeep() }
         reports.take(report, from: peer, now: context.now.monotonic)
         for part in ArchivePart.allCases where queue.isFarBehind(with: part) {
             queue.drop(part, onMajority: reports.survey(part, context).syncedByMajority, into: &effects)
@@ -227,7 +229,9 @@ struct ArchiveReplicator: Sendable {
     }
 
     private mutating func checkBacklogs(_ context: ArchiveContext) {
-        holdsBackWrites = ArchivePart.allCases.contains { reports.survey($0, context).holdsBackWrites }
+        let surveys = PerPart { reports.survey($0, context) }
+        holdsBackWrites = surveys.events.holdsBackWrites || surveys.finished.holdsBackWrites
+        lacksRoom = surveys.finished.isShort
     }
 
     /// Returns the reader that a peer's answer is for, if any.

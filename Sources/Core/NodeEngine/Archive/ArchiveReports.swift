@@ -62,22 +62,22 @@ struct ArchiveReports: Sendable {
     ///
     /// Two nodes that run short at the same time must not each rely on the other's copy. So only the reports count that a peer
     /// has made after it heard of this node's shortage.
-    func expendable(_ part: ArchivePart, _ context: ArchiveContext) -> ArchiveOrders.Expendable {
+    func expendable(_ part: ArchivePart, _ context: ArchiveContext) -> DiscardOrder {
         let survey = survey(part, context)
-        var positions = ArchiveOrders.Expendable(onMajority: survey.syncedByMajority)
-        guard let since = shortSince[part] else { return positions }
+        var order = DiscardOrder()
+        order.onMajority = survey.syncedByMajority
+        guard let since = shortSince[part] else { return order }
         let holders = survey.nodesWithRoom.compactMap { others[$0]?.report }
-        for holder in holders {
-            if holder.heard &- firstNumber < since || holder.heard &- firstNumber > sent { continue }
-            positions.withRoom.formUnion(holder[part].synced)
-        }
+        let copies = holders.filter { (since...max(since, sent)).contains($0.heard &- firstNumber) }.map { $0[part].synced }
+        order.files = survey.positions(onMajorityOf: copies)
+        order.withRoom = copies.reduce(RangeSet()) { $0.union($1) }
         // A node that has just started, or is cut off, knows nothing of the others' disks. Nor does it have to store anything.
         let hasWaited = context.now.monotonic - (began ?? context.now.monotonic) > 2 * freshness
         let areAllHeard = survey.holdings.count == context.configuration.members.count
-        guard areAllHeard || hasWaited && context.hasLeader else { return positions }
-        positions.retired = RangeSet(0..<(holders.map { $0[part].retired }.min() ?? UInt64.max))
-        if holders.isEmpty || context.isLogShort { positions.lastResort = positions.retired }
-        return positions
+        guard areAllHeard || hasWaited && context.hasLeader else { return order }
+        order.retired = RangeSet(0..<(holders.map { $0[part].retired }.min() ?? 0))
+        order.use = holders.isEmpty ? .neededArchive : holders.count < survey.majority ? .ordinary : .archive
+        return order
     }
 
     /// The members among these that a change of voters must wait for.

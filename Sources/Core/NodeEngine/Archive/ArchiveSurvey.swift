@@ -21,11 +21,11 @@ struct ArchiveSurvey: Sendable {
 
     /// An even number of keepers remains when some voters keep nothing. Half of them are then enough, or one of three nodes
     /// could hold back writes.
-    private var majority: Int { max(1, (keepers.count + 1) / 2) }
+    var majority: Int { max(1, (keepers.count + 1) / 2) }
 
     private var reporting: [Holding] { keepers.compactMap { holdings[$0] } }
 
-    var syncedByMajority: RangeSet<UInt64> { Self.positions(inAtLeast: majority, of: reporting.map(\.synced)) }
+    var syncedByMajority: RangeSet<UInt64> { positions(onMajorityOf: reporting.map(\.synced)) }
 
     /// Whether posts and consumes must wait. A node that is short of space makes no copies, so it doesn't help one that is
     /// behind.
@@ -40,7 +40,7 @@ struct ArchiveSurvey: Sendable {
         return voters.isEmpty ? configuration.learners.map(\.id).filter { holdings[$0]?.hasRoom == true } : voters
     }
 
-    /// No reachable node has room, so the oldest history goes.
+    /// No reachable node has room to spare.
     var isShort: Bool { reporting.contains(where: \.isShort) && nodesWithRoom.isEmpty }
 
     /// The positions that a member with room holds or is about to store. Empty if no such member is heard.
@@ -59,8 +59,7 @@ struct ArchiveSurvey: Sendable {
         }
         let stays = configuration.finalVoters.contains
         let anywhere = held { _, _ in true }
-        // A leaving node that is short too would soon drop its oldest files anyway.
-        let leaving = held { !stays($0) && $1.hasRoom }.subtracting(held { node, _ in stays(node) })
+        let leaving = held { node, _ in !stays(node) }.subtracting(held { node, _ in stays(node) })
         return reachable.filter { node in
             guard let holding = holdings[node] else { return false }
             return !holding.lacks(of: plan).isDisjoint(holding.isShort ? leaving : anywhere)
@@ -83,7 +82,7 @@ struct ArchiveSurvey: Sendable {
         status.isLimited = plan.limits.contains { $0.bytes > own.maxBytes || $0.bytes > 0 && $0.age > own.maxAge }
 
         let wanted = reporting.reduce(into: RangeSet<UInt64>()) { $0.formUnion($1.lacks(of: plan)) }.intersection(kept)
-        let copied = Self.positions(inAtLeast: majority, of: reporting.map(\.held))
+        let copied = positions(onMajorityOf: reporting.map(\.held))
         details.underReplicated = wanted.subtracting(copied).subtracting(nowhere).size
         (details.lostPositions, details.acknowledged) = (plan.lost, plan.acknowledged.size)
         (details.oldestHeld, details.maxBytes, details.maxAge) = (
@@ -94,15 +93,15 @@ struct ArchiveSurvey: Sendable {
         return status
     }
 
-    private static func positions(inAtLeast count: Int, of sets: [RangeSet<UInt64>]) -> RangeSet<UInt64> {
+    func positions(onMajorityOf sets: [RangeSet<UInt64>]) -> RangeSet<UInt64> {
         // Level n has the positions that are in at least n + 1 of the sets so far.
-        var levels = Array(repeating: RangeSet<UInt64>(), count: count)
+        var levels = Array(repeating: RangeSet<UInt64>(), count: majority)
         for set in sets {
             for level in levels.indices.reversed() {
                 levels[level].formUnion(level == 0 ? set : levels[level - 1].intersection(set))
             }
         }
-        return levels[count - 1]
+        return levels[levels.count - 1]
     }
 }
 

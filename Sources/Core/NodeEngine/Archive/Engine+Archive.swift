@@ -13,7 +13,7 @@ extension Engine {
         context.lastEvent =
             state.history.count > 0
             ? UInt64(clamping: state.history[state.history.nextPosition - 1].time.milliseconds) : context.time
-        (context.hasLeader, context.isLogShort) = (replica.leader != nil, replica.headroom != .ample)
+        (context.hasLeader, context.isDiskShort) = (replica.leader != nil, replica.headroom != .ample)
         context.isFormatDurable = replica.durableIndex >= state.configuration?.index ?? 0
         return context
     }

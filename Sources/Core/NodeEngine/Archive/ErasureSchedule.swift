@@ -34,9 +34,9 @@ struct ErasureSchedule: Sendable {
     mutating func takeOrders(_ context: ArchiveContext, hidden: (_ withSettings: Bool) -> HiddenJobs) -> ArchiveOrders.Erasure? {
         let now = context.now.monotonic
         let (isAsked, rewritten) = (isRequested(at: now), progress.rewrittenBytes - lastPass.rewrittenBytes)
-        guard now >= nextPass, isAsked || rewritten == 0 || now - lastPass.time >= max(pauses.busy, rewritten / Self.rate) else {
-            return nil
-        }
+        // A purge is how an operator makes room on a full disk.
+        let isRested = rewritten == 0 || context.isDiskShort || now - lastPass.time >= max(pauses.busy, rewritten / Self.rate)
+        guard now >= nextPass, isAsked || isRested else { return nil }
         (nextPass, lastPass) = (now + pauses.idle, (now, progress.rewrittenBytes))
         var orders = ArchiveOrders.Erasure(hidden: hidden(isAsked))
         guard isAsked else { return orders }

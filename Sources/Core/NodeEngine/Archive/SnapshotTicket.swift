@@ -7,8 +7,6 @@ struct SnapshotTicket: Sendable {
         case wait
         /// Some pages are not safe, so the log must stay.
         case skip
-        /// The same, but the log has no space to stay.
-        case force
     }
 
     /// The number of the sync that covers its pages.

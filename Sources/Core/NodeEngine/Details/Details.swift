@@ -13,8 +13,6 @@ struct Details: Sendable {
     var repairSync: UInt64?
     /// The last entry of the snapshot that this process has installed last.
     var installed: LogIndex = 0
-    /// The same, once the log that it has replaced is released.
-    var released: LogIndex = 0
     var keeping = DetailsKeeping()
     var upkeep = DetailsUpkeep()
     var holds = DetailsHolds()
@@ -37,6 +35,7 @@ struct DetailsPeers: Sendable {
     private let interval: UInt64
     var reports: PeerReports<DetailsCondition>
     private var nextReport: UInt64 = 0
+    private var firstReport: UInt64?
     /// Until then, this leader lets a member go although it may have the only copy of some details.
     var acceptsLossesUntil: UInt64 = 0
 
@@ -45,8 +44,12 @@ struct DetailsPeers: Sendable {
         reports = PeerReports(interval: interval)
     }
 
+    /// The peers haven't had time to report yet.
+    func isStarting(now: UInt64) -> Bool { now <= (firstReport ?? now) + reports.freshness }
+
     mutating func isReportDue(now: UInt64) -> Bool {
         guard now >= nextReport else { return false }
+        firstReport = firstReport ?? now
         nextReport = now + interval
         return true
     }

@@ -25,8 +25,6 @@ package struct DetailsCache: Sendable {
     private(set) var unwrittenBytes = 0
     /// The keys of `unwritten` to which no job refers any more.
     private(set) var unneeded: Set<UInt64> = []
-    /// The keys of `unwritten` that came from a peer, and not from this node's log.
-    private(set) var fetched: Set<UInt64> = []
 
     package init(limit: Int) { self.limit = limit }
 
@@ -38,11 +36,8 @@ package struct DetailsCache: Sendable {
     /// Of the details that the files will get, or don't need.
     var keys: Set<UInt64> { Set(unwritten.keys).union(entries.lazy.filter(\.needsFile).map(\.reference.key)) }
 
-    /// The length of the details that only the node's log has on its disk.
-    var ownBytes: Int {
-        let cached = entries.reduce(0) { $0 + ($1.needsFile ? Int($1.reference.length) : 0) }
-        return fetched.reduce(cached + unwrittenBytes) { $0 - (unwritten[$1]?.bytes.count ?? 0) }
-    }
+    /// The most that the files have yet to get.
+    var unfiledBytes: Int { bytes + unwrittenBytes }
 
     func unwrittenKeys(where isChosen: (DetailsReference) -> Bool) -> Set<UInt64> {
         Set(unwritten.values.map(\.reference).filter(isChosen).map(\.key))
@@ -86,22 +81,13 @@ package struct DetailsCache: Sendable {
     package mutating func flush() -> [LargeDetails] { entries.indices.compactMap { spill(at: $0) } }
 
     /// Keeps details until the files have them.
-    mutating func keepUntilStored(_ details: LargeDetails, isFetched: Bool = false) {
-        let isNew = unwritten.updateValue(details, forKey: details.key) == nil
-        if isNew { unwrittenBytes += details.bytes.count }
-        if isFetched, isNew { fetched.insert(details.key) }
-        if !isFetched, !isNew { fetched.remove(details.key) }
-    }
-
-    /// Finds the fetched details that arrived only after their jobs had ended.
-    mutating func endFetched(except live: some Sequence<DetailsReference>) {
-        unneeded.formUnion(fetched.subtracting(live.lazy.map(\.key)))
+    mutating func keepUntilStored(_ details: LargeDetails) {
+        if unwritten.updateValue(details, forKey: details.key) == nil { unwrittenBytes += details.bytes.count }
     }
 
     mutating func stored(_ keys: [UInt64]) {
         for key in keys { unwrittenBytes -= unwritten.removeValue(forKey: key)?.bytes.count ?? 0 }
         if !unneeded.isEmpty { unneeded.subtract(keys) }
-        if !fetched.isEmpty { fetched.subtract(keys) }
     }
 
     /// Returns whether a file has them, or will.

@@ -13,14 +13,25 @@ struct DetailsKeeping: Sendable {
     var choice: Choice?
     /// The sync that makes the node's own details durable. Until it ends, copies from peers must not take their space.
     var sync: UInt64 = 0
-    /// While the log does without a spare segment: the free bytes at which it gets that back.
-    var spareReturnsAt: UInt64?
-    /// The earliest times for another choice, and for giving up another spare, in monotonic milliseconds.
-    var (nextChoice, nextSpare): (UInt64, UInt64) = (0, 0)
+    /// The earliest time for another choice, in monotonic milliseconds.
+    var nextChoice: UInt64 = 0
+    /// Since when a snapshot waits for details that don't fit.
+    var stuckSince: UInt64?
+    /// The last entries at which the peers or this node took snapshots, with the positions that they had reached.
+    private var marks: [(index: LogIndex, position: UInt64)] = []
     /// The newest snapshot that each peer has taken, and the newest one after which it has reported to lack nothing. Only
     /// looked up.
     private var taken: [NodeID: LogIndex] = [:]
     private var filed: [NodeID: LogIndex] = [:]
+
+    mutating func passed(mark index: LogIndex, position: UInt64) { marks = marks.suffix(7) + [(index, position)] }
+
+    /// The last mark whose details are filed elsewhere, unless an earlier call has returned it.
+    mutating func takeFiledMark(among configuration: Configuration) -> (index: LogIndex, position: UInt64)? {
+        guard let last = marks.last(where: { areFiledElsewhere(through: $0.index, among: configuration) }) else { return nil }
+        marks.removeAll { $0.index <= last.index }
+        return last
+    }
 
     mutating func tookSnapshot(_ index: LogIndex, at peer: NodeID) { taken[peer] = index }
 

@@ -29,8 +29,12 @@ struct DetailsRepair: Sendable {
     private var stage = Stage.waiting(until: .max)
     private var queue: ArraySlice<DetailsReference> = []
     private var batches = 0
-    /// The number of details that the last audit has listed, and that haven't been found since.
+    /// The number of details that the last audit has listed, and that haven't been stored since.
     private var lacking = 0
+    /// Those that this round has stored and not yet synced, and those that the node has given up since the last audit.
+    private var uncounted: (unsynced: Int, givenUp: Int) = (0, 0)
+    /// The disk has had no room for the last batch.
+    private(set) var lacksRoom = false
     /// No reachable member had these in one round. Mostly their jobs have ended meanwhile, which the next audit shows.
     private var doubted: Set<UInt64> = []
     /// The same in two rounds.
@@ -52,6 +56,9 @@ struct DetailsRepair: Sendable {
     /// The number of details that a peer may still have.
     var missing: Int { lacking - lost.count }
 
+    /// The same with those that the disk doesn't have durably yet.
+    var absent: Int { missing + uncounted.unsynced + uncounted.givenUp }
+
     /// The files durably have everything but what is `lost`.
     var isSettled: Bool { !isUnsure && missing == 0 }
 
@@ -61,6 +68,12 @@ struct DetailsRepair: Sendable {
     /// The files may lack something else now. A round that is running goes on.
     mutating func suspect() { (needsAudit, isUnsure) = (true, true) }
 
+    /// The node's log will be released without these details.
+    mutating func giveUp(_ count: Int) {
+        uncounted.givenUp += count
+        suspect()
+    }
+
     /// Another state is to be audited.
     mutating func restart() {
         suspect()
@@ -68,7 +81,7 @@ struct DetailsRepair: Sendable {
         round += 1
     }
 
-    /// `mayFetch`: the files keep up with what they are given.
+    /// `mayFetch`: the node's own details don't need the disk first.
     mutating func next(now: UInt64, mayFetch: Bool) -> Step? {
         switch stage {
         case .waiting(let time) where needsAudit || now >= time:
@@ -91,16 +104,18 @@ struct DetailsRepair: Sendable {
     mutating func audited(_ number: UInt64, lacking references: [DetailsReference]) {
         guard number == round else { return }
         (stage, queue, lacking) = (.fetching, references[...], references.count)
+        if !needsAudit { uncounted.givenUp = 0 }
+        if lacking == 0 { lacksRoom = false }
         doubted.formIntersection(references.lazy.map(\.key))
         lost.formIntersection(references.lazy.map(\.key))
         deniedByAll.formIntersection(lost)
     }
 
-    /// `lost`: those that no reachable member has. The rest of the batch may be on a silent one.
+    /// `lost`: those that no reachable member has. The rest of the batch may be on a silent one. If any were found, the batch
+    /// ends with `stored`.
     mutating func fetched(_ number: UInt64, found: [UInt64], lost keys: [UInt64], haveAllDenied: Bool) {
         guard number == round else { return }
-        batches -= 1
-        lacking -= found.count
+        if found.isEmpty { batches -= 1 }
         foundCount += UInt64(found.count)
         if !found.isEmpty { isUnsure = true }
         lost.subtract(found)
@@ -111,10 +126,22 @@ struct DetailsRepair: Sendable {
         }
     }
 
+    /// `count`: 0 if the disk has had no room, which ends the round.
+    mutating func stored(_ number: UInt64, count: Int) {
+        guard number == round else { return }
+        batches -= 1
+        lacking -= count
+        uncounted.unsynced += count
+        lacksRoom = count == 0
+        if lacksRoom { queue = [] }
+    }
+
     mutating func synced(now: UInt64) {
         guard stage == .syncing else { return }
         isUnsure = needsAudit
+        uncounted.unsynced = 0
         // Each round costs an audit, and a question for each batch.
-        stage = .waiting(until: lacking == 0 ? .max : now + (missing > 0 ? pause : 10 * pause) + UInt64(lacking / 8))
+        stage = .waiting(
+            until: lacking == 0 ? .max : now + (missing > 0 && !lacksRoom ? pause : 10 * pause) + UInt64(lacking / 8))
     }
 }

@@ -13,15 +13,10 @@ package struct DetailsSettings: Sendable {
     package var slackBytes: UInt64 = 128 << 20
     /// The least number of bytes that are scrubbed each millisecond.
     package var scrubRate: UInt64 = 1 << 10
-    /// With less free space than this, besides the room for snapshots, a disk is nearly full.
-    package var freeBytes: UInt64 = 1 << 30
     /// `backlog_bytes`; 0 for no limit.
     package var limit: UInt64 = 0
     /// Whether they count against the memory limit, as they did before format 6.
     package var countAsMemory = false
 
     package init() {}
-
-    /// What new details leave free, unless a sync needs them and all fit into half of it.
-    package var reservedBytes: UInt64 { min(freeBytes / 256, UInt64(unwrittenBytes / 16)) }
 }

@@ -5,7 +5,9 @@ package import Primitives
 package enum DetailsWork: Sendable {
     /// `stored` answers, in parts if the disk is full.
     case store([LargeDetails])
-    /// Don't write these, if they still wait for space. `stored` answers.
+    /// What a round of repair has fetched. `storedCopies` answers with the same number.
+    case storeCopies(UInt64, [LargeDetails])
+    /// Don't write these, if they still wait for space, and make the others so far durable. `stored` answers.
     case drop(keys: Set<UInt64>)
     /// Make all details so far durable. `synced` answers with the same number, once that has worked.
     case sync(UInt64)
@@ -30,6 +32,10 @@ package struct DetailsOrders: Sendable {
     /// How many files should have each record.
     package var copies = 1
     package var isDiskShort = false
+    /// The disk is full, apart from what is left of the reserve.
+    package var isOnReserve = false
+    /// No majority can store the details without this node, so they may draw on its reserve.
+    package var isNeeded = false
     /// The node lacks some details, or may. Damaged files then stay.
     package var isLacking = false
     /// An operator wants all details erased whose jobs were purged up to this position.
@@ -44,7 +50,7 @@ package struct DetailsProgress: Sendable, Equatable {
     package var erasedThrough: UInt64?
     /// The next round has work too.
     package var hasMore = false
-    /// Some details, or a sync, wait for space.
+    /// Some details wait for space.
     package var isFull = false
 
     package init() {}
@@ -53,6 +59,8 @@ package struct DetailsProgress: Sendable, Equatable {
 /// What the engine is told of the details files.
 package enum DetailsReport: Sendable, Equatable {
     case stored(keys: [UInt64])
+    /// The count is 0 if there was no room for them.
+    case storedCopies(UInt64, count: Int)
     case synced(UInt64)
     /// Those that the files have; nil if they can't be read now.
     case read(UInt64, [LargeDetails]?)

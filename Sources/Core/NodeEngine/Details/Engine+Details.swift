@@ -45,6 +45,7 @@ extension Engine {
                     return connections.contains(client.connection) && (leads || search.isForRead || search.nextAttempt == 0)
                 }, into: &effects)
         }
+        if details.upkeep.isFull { giveUpDetailsFiledElsewhere() }
         if var orders = details.upkeep.beginRound(now: now) {
             let waiting = [details.searches.firstPosition, archive.queue.firstUnfilled].compactMap(\.self)
             orders.collectsThrough = waiting.reduce(state.machine.lastPosition, min)
@@ -52,6 +53,8 @@ extension Engine {
             if replica.durableIndex >= details.installed { orders.logBase = details.installed }
             orders.copies = replica.members.isOnlyVoter ? 2 : 1
             orders.isDiskShort = isDiskShortForDetails
+            orders.isOnReserve = replica.headroom.isShort
+            orders.isNeeded = areOwnDetailsNeeded()
             orders.isLacking = !details.repair.isSettled || !details.repair.lost.isEmpty
             effects.append(.details(.tend(orders)))
         }
@@ -59,10 +62,6 @@ extension Engine {
             reviewDisksForBacklog()
             reportCondition()
             logDetails()
-        }
-        if replica.headroom != .ample {
-            makeRoomForOwnDetails()
-            releaseReplacedLog()
         }
         sweepHolds()
     }
@@ -74,6 +73,7 @@ extension Engine {
     mutating func take(_ report: DetailsReport) {
         switch report {
         case .stored(let keys): details.cache.stored(keys)
+        case .storedCopies(let round, let count): details.repair.stored(round, count: count)
         case .synced(let number): details.upkeep.synced(number)
         case .read(let number, let found): details.searches.take(found, ofRead: number, searchContext, into: &effects)
         case .audited(let round, let lacking): details.repair.audited(round, lacking: lacking)
@@ -133,8 +133,7 @@ extension Engine {
                 fillPages()
             case .repair(let round):
                 let found = isSavingOwnDetails ? [] : search.foundDetails
-                for copy in found { details.cache.keepUntilStored(copy, isFetched: true) }
-                store(found)
+                if !found.isEmpty { effects.append(.details(.storeCopies(round, found))) }
                 let haveAllDenied = replica.peers.allSatisfy((search.attempt?.deniers ?? []).contains)
                 details.repair.fetched(round, found: found.map(\.key), lost: lost, haveAllDenied: haveAllDenied)
                 noteFetchedDetails()
@@ -154,8 +153,7 @@ extension Engine {
             details.repairSync = nil
             details.repair.synced(now: now)
         }
-        let mayFetch = !isSavingOwnDetails && 2 * details.cache.unwrittenBytes <= settings.details.unwrittenBytes
-        while let step = details.repair.next(now: now, mayFetch: mayFetch) {
+        while let step = details.repair.next(now: now, mayFetch: !isSavingOwnDetails) {
             switch step {
             case .audit:
                 // A fetched snapshot needs even the cached details in a file.
@@ -190,7 +188,8 @@ extension Engine {
 
     private var ownCondition: DetailsCondition {
         DetailsCondition(
-            isWhole: details.repair.isSettled, hasLosses: details.repair.mayRecoverLosses, isNearlyFull: room.backlog.isNearlyFull
+            isWhole: details.repair.isSettled && !details.upkeep.isFull, hasLosses: details.repair.mayRecoverLosses,
+            isNearlyFull: room.backlog.isNearlyFull
         )
     }
 
@@ -209,11 +208,8 @@ extension Engine {
 
     // MARK: Operators
 
-    /// A copy counts once a file has it.
-    private var missingDetails: Int { details.repair.missing + details.cache.fetched.count }
-
     private mutating func logDetails() {
-        let (missing, lost) = (missingDetails, details.repair.lost.count)
+        let (missing, lost) = (details.repair.absent, details.repair.lost.count)
         let old = exchange(&details.logged, with: (missing > 0, lost))
         if lost > old.lost { effects.append(.notice(.details(.lost(lost)))) }
         if missing > 0, !old.isMissing { effects.append(.notice(.details(.missing(missing)))) }
@@ -224,7 +220,7 @@ extension Engine {
         var status = BacklogStatus()
         status.refusal = leader.term > 0 ? room.backlog.refusal : .nothing
         (status.bytes, status.limit) = (UInt64(state.machine.largeDetailsBytes), settings.details.limit)
-        (status.missing, status.lost) = (UInt64(missingDetails), UInt64(details.repair.lost.count))
+        (status.missing, status.lost) = (UInt64(details.repair.absent), UInt64(details.repair.lost.count))
         (status.fileBytes, status.heldCount) = (details.upkeep.fileBytes, UInt64(state.machine.heldCount))
         status.heldJobs = state.machine.heldJobs(limit: BacklogStatus.maxHeldJobs).map(\.job)
         return status

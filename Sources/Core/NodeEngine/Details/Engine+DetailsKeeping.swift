@@ -17,7 +17,8 @@ extension Engine {
             areFiledElsewhere: details.keeping.areFiledElsewhere(through: fetched.index, among: configuration))
         if choice == details.keeping.choice { return !isSavingOwnDetails }
         // The files may be full of a former backlog, which only the new snapshot frees. The repair goes on afterwards.
-        let isCrowded = details.upkeep.isFull || details.upkeep.fileBytes > settings.details.slackBytes
+        let isCrowded =
+            details.upkeep.isFull || details.repair.lacksRoom || details.upkeep.fileBytes > settings.details.slackBytes
         // A change of members that has seen this node whole may be about to rely on it.
         let mayLack = configuration.phase != .catchingUp || choice.areFiledElsewhere
         guard isSettled || room.backlog.isNearlyFull && isCrowded && mayLack, turn.now.monotonic >= details.keeping.nextChoice
@@ -30,7 +31,8 @@ extension Engine {
         let unfiled = unapplied + details.cache.flush()
         let spared = isSettled ? [] : details.cache.unwrittenKeys { !needed.contains($0) }
         if !spared.isEmpty, snapshots.awaitingDetails.take() != nil { snapshots.schedule.ended() }
-        save(unfiled, dropping: spared.union(details.cache.fetched))
+        if isSettled { store(unfiled) } else { store(unfiled, givingUp: spared) }
+        details.keeping.sync = details.upkeep.sync(into: &effects)
         return false
     }
 
@@ -46,48 +48,33 @@ extension Engine {
         return ahead.takeDetailsChanges()?.added ?? []
     }
 
-    /// Called on each tick of a disk that is short. Gives own details the space of a spare segment, if only that lets them fit.
-    /// Snapshots then go on releasing the log, and the missing spare has posts refused before the details outgrow that space.
-    mutating func makeRoomForOwnDetails() {
-        let (spare, free, now) = (report.disk.spareBytes, report.disk.freeBytes ?? .max / 2, turn.now.monotonic)
-        guard now >= details.keeping.nextSpare else { return }
-        if let needed = details.keeping.spareReturnsAt, free >= needed, !isSavingOwnDetails {
-            details.keeping.spareReturnsAt = nil
-            effects.append(.lendSpare(false))
-        }
-        guard spare > 0, !replica.members.isOnlyVoter else { return }
-        let (own, reserved) = (UInt64(details.cache.ownBytes), settings.details.reservedBytes)
-        func fits(in bytes: UInt64) -> Bool { own <= bytes / 2 || own + reserved <= bytes }
-        // At half of the space, since posts go on until the leader has heard of it.
-        let isUrgent = details.upkeep.isFull || replica.headroom.isShort || !fits(in: (free + spare) / 2)
-        guard !fits(in: free), fits(in: free + spare), isUrgent else { return }
-        // By then the disk's report shows the effect.
-        details.keeping.nextSpare = now + 4 * settings.archiveInterval
-        // Details that have only just fitted would otherwise leave nothing for snapshots.
-        details.keeping.spareReturnsAt = spare + min(free / 2, reserved)
-        effects.append(.lendSpare(true))
-        save(details.cache.flush(), dropping: details.cache.fetched)
+    /// Called on each tick while own details don't fit. Those that a majority has in its files without this node needn't, so it
+    /// can go on taking snapshots, and keeps its reserve for the day when the majority needs it.
+    mutating func giveUpDetailsFiledElsewhere() {
+        guard let mark = details.keeping.takeFiledMark(among: replica.configuration) else { return }
+        let unfiled = details.cache.flush()
+        store(unfiled, givingUp: details.cache.unwrittenKeys { $0.key <= mark.position })
+        if snapshots.awaitingDetails?.index ?? .max <= mark.index { stopAwaitingDetails() }
     }
 
-    /// Orders a sync of all details that wait, and of these, apart from those with the `dropped` keys.
-    private mutating func save(_ unfiled: [LargeDetails], dropping dropped: Set<UInt64>) {
-        if !dropped.isEmpty {
-            effects.append(.details(.drop(keys: dropped)))
-            details.cache.stored(Array(dropped))
-            details.repair.suspect()
+    /// Whether own details may draw on the reserve: the peers can't file them on a majority, or take too long.
+    mutating func areOwnDetailsNeeded() -> Bool {
+        let now = turn.now.monotonic
+        let isStuck = details.upkeep.isFull && (snapshots.awaitingDetails != nil || isSavingOwnDetails)
+        details.keeping.stuckSince = isStuck ? details.keeping.stuckSince ?? now : nil
+        if let since = details.keeping.stuckSince, now >= since + 20 * settings.archiveInterval { return true }
+        return !replica.configuration.isQuorum { peer in
+            guard peer != replica.id else { return false }
+            return condition(of: peer).map { $0.isWhole && !$0.hasLosses } ?? details.peers.isStarting(now: now)
         }
-        store(unfiled.filter { !dropped.contains($0.key) })
-        details.keeping.sync = details.upkeep.sync(into: &effects)
+    }
+
+    private mutating func store(_ unfiled: [LargeDetails], givingUp keys: Set<UInt64>) {
+        effects.append(.details(.drop(keys: keys)))
+        details.repair.giveUp(max(1, keys.count))
+        details.cache.stored(Array(keys))
+        store(unfiled.filter { !keys.contains($0.key) })
         // The last report may have called this node whole.
-        if !details.repair.isSettled { reportCondition() }
-    }
-
-    /// Called on each tick of a disk that is short. An installed snapshot leaves the old segments to the node's next one, which
-    /// may never fit.
-    mutating func releaseReplacedLog() {
-        guard details.installed > details.released, replica.durableIndex >= details.installed else { return }
-        details.released = details.installed
-        effects.append(.release(through: details.installed))
-        snapshots.repair.released(before: details.installed)
+        reportCondition()
     }
 }

@@ -33,7 +33,7 @@ struct BacklogHeadroom: Sendable {
     }
 
     /// Why a command that sets this many bytes of large details is refused; nil if it isn't.
-    mutating func refusal(of bytes: Int, isPost: Bool, isOfSmallBoard: Bool, inFlight: Int) -> JobboardError? {
+    mutating func refusal(of bytes: Int, on board: String?, isPost: Bool, isOfSmallBoard: Bool, inFlight: Int) -> JobboardError? {
         guard bytes > 0 else { return nil }
         if isPost, areDisksShort {
             return JobboardError(.readOnly, "too many disks are nearly full; posts with large details are refused for now")
@@ -44,8 +44,8 @@ struct BacklogHeadroom: Sendable {
         }
         guard isPost else { return JobboardError(.readOnly, "large details have reached backlog_bytes (\(limit) bytes)") }
         isShort = true
-        return JobboardError(
-            .readOnly, "large details use nearly all of backlog_bytes (\(limit) bytes); such posts are refused until jobs end")
+        let remedy = BacklogStatus.limitRemedy(on: board)
+        return JobboardError(.readOnly, "large details use nearly all of backlog_bytes (\(limit) bytes); \(remedy)")
     }
 
     private func part(_ thousandths: UInt64) -> UInt64 { limit * thousandths / 1000 }

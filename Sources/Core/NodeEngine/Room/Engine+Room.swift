@@ -8,6 +8,8 @@ extension Engine {
     mutating func refreshRoom() {
         noteMovedResults()
         room.disk = replica.clusterHeadroom
+        room.intake.isWatchful = leader.term > 0 && (archive.lacksRoom || !replica.areAllDisksAmple)
+        if room.intake.isWatchful { room.intake.heard(replica.roomRounds, inFlight: leader.writes.unappliedBytes) }
         room.memory.refresh(
             used: countedBytes, limit: replica.clusterMemory, pinned: state.machine.pinnedBytes,
             sharedResults: settings.limits.completedBytes, isCurrent: replica.isTermStartCommitted,
@@ -20,18 +22,6 @@ extension Engine {
     /// What counts against the memory limit.
     package var countedBytes: Int {
         state.machine.accountedBytes + (settings.details.countAsMemory ? state.machine.largeDetailsBytes : 0)
-    }
-
-    /// Called twice a second while there are large details. A silent node doesn't count as having free space.
-    mutating func reviewDisksForBacklog() {
-        let snapshots = snapshotRoom
-        let budget = DiskBudget(
-            newestBytes: snapshots.newestBytes, deferredBytes: snapshots.deferredBytes, limit: snapshots.limit)
-        let needed = budget.forLargePosts(margin: settings.details.freeBytes)
-        room.backlog.measure(freeBytes: report.disk.freeBytes, needed: needed)
-        let haveSpace = !room.backlog.isNearlyFull && replica.configuration.isQuorum { condition(of: $0)?.isNearlyFull == false }
-        room.backlog.areDisksShort = !haveSpace && UInt64(state.machine.largeDetailsBytes) > replica.clusterMemory ?? .max
-        if let notice = room.backlogNotice(leads: leader.term > 0) { effects.append(.notice(notice)) }
     }
 
     /// Why disks or memory can't take the command. If they can, its growth counts as in flight.
@@ -54,7 +44,8 @@ extension Engine {
     private mutating func refusalOfLargeDetails(in facts: CommandFacts) -> JobboardError? {
         guard state.machine.format.has(.detailsOnDisk),
             let refusal = room.backlog.refusal(
-                of: facts.detailsBytes(atLeast: settings.limits.largeDetailsBytes), isPost: facts.onlyAddsWork,
+                of: facts.detailsBytes(atLeast: settings.limits.largeDetailsBytes), on: facts.board,
+                isPost: facts.onlyAddsWork,
                 isOfSmallBoard: facts.board.map { state.machine.isSmall(board: $0) } == true,
                 inFlight: leader.writes.unappliedBytes)
         else { return nil }
@@ -85,28 +76,4 @@ extension Engine {
             return MemoryStatus(refused: refused, limit: limit, use: use)
         }
     }
-
-    // MARK: Snapshots
-
-    var wantsSnapshot: Bool {
-        let disks = Room.Disks(
-            freeBytes: report.disk.freeBytes, areFollowersAmple: replica.areFollowersDisksAmple, snapshots: snapshotRoom,
-            hasPeers: !replica.members.isOnlyVoter)
-        return room.wantsSnapshot(snapshots.schedule, disks, now: turn.now.monotonic) { archive.isAnyMemberShort(archiveContext) }
-    }
-
-    package var snapshotRoom: SnapshotRoom {
-        let schedule = snapshots.schedule
-        let cached = min(state.machine.largeDetailsBytes, settings.details.cacheBytes + settings.details.unwrittenBytes)
-        let logged = schedule.details.loggedBytes + (snapshots.awaitingDetails == nil ? 0 : schedule.details.markedBytes)
-        return SnapshotRoom(
-            jobBytes: UInt64(state.machine.jobBytes), stateBytes: UInt64(state.machine.accountedBytes + state.history.bytes),
-            newestBytes: schedule.newestBytes, backlogBytes: deferredSnapshotBytes,
-            detailsBytes: min(UInt64(cached), logged),
-            releasableBytes: schedule.releasableBytes + schedule.details.endedBytes,
-            hasLargeDetails: state.machine.largeDetailsBytes >= settings.backlog.bytes, marginBytes: settings.backlog.freeBytes)
-    }
-
-    /// The size of the backlog that no snapshot has yet, at its largest.
-    var deferredSnapshotBytes: UInt64 { replica.members.isOnlyVoter ? 0 : snapshots.schedule.deferredBytes }
 }

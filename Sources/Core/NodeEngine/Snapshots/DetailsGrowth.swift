@@ -7,8 +7,6 @@ struct DetailsGrowth: Sendable {
 
     /// The part of the log's growth that is large details.
     private(set) var loggedBytes: UInt64 = 0
-    /// The same before the last mark.
-    private(set) var markedBytes: UInt64 = 0
     /// The length of those that the state names.
     private(set) var liveBytes: UInt64 = 0
     /// Since the last mark, and between the last two. A record stays until neither snapshot names it.
@@ -17,7 +15,7 @@ struct DetailsGrowth: Sendable {
     /// A start can't tell what had ended before its snapshot.
     private(set) var isUncounted = false
 
-    /// When details in files last ended, in monotonic milliseconds.
+    /// When details in files last ended or were purged, in monotonic milliseconds.
     private(set) var endedAt: UInt64 = 0
 
     init(liveBytes: Int = 0, hasFiles: Bool = false) { (self.liveBytes, isUncounted) = (UInt64(liveBytes), hasFiles) }
@@ -26,7 +24,7 @@ struct DetailsGrowth: Sendable {
     var purgedBytes: UInt64 { purged.now + purged.before }
 
     mutating func add(_ step: Step, blockBytes: Int, liveBytes: Int, now: UInt64) {
-        if step.ended > 0 { endedAt = now }
+        if step.ended + step.purged > 0 { endedAt = now }
         loggedBytes += UInt64(min(step.added, blockBytes))
         ended.now += UInt64(step.ended)
         purged.now += UInt64(step.purged)
@@ -34,7 +32,6 @@ struct DetailsGrowth: Sendable {
     }
 
     mutating func marked() {
-        markedBytes = loggedBytes
         (loggedBytes, ended, purged, isUncounted) = (0, (0, ended.now), (0, purged.now), false)
     }
 }

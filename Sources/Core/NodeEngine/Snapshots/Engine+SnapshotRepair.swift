@@ -8,6 +8,7 @@ extension Engine {
     /// Not urgent: if another fetch is in progress or an attempt has just failed, the scrubber will report the snapshot again.
     /// `known`: nil if the snapshot's identity is unreadable.
     mutating func repairSnapshot(_ index: LogIndex, _ known: SnapshotReference?) {
+        snapshots.corrupt = max(snapshots.corrupt, index)
         guard snapshots.fetch == nil, snapshots.repair.mayStart(now: turn.now.monotonic), let first = replica.peers.first else {
             return
         }

@@ -19,6 +19,7 @@ extension Engine {
         else { return }
         snapshots.schedule.markProposed(at: replica.log.lastIndex + 1, now: turn.now.monotonic)
         snapshots.repair.replaceUnrecoverable()
+        room.intake.hasRefusedResults = false
         drive(.propose(kind: .snapshotMark, payload: [], commandCount: 0))
     }
 
@@ -36,29 +37,32 @@ extension Engine {
 
     /// An entry was applied.
     mutating func countForSnapshots(_ entry: Entry, _ events: [JobEvent]) {
-        if entry.kind == .snapshotMark, !details.cache.fetched.isEmpty, snapshots.incoming == nil, isDiskShortForDetails {
-            details.cache.endFetched(except: state.machine.detailsReferences)
-        }
+        if entry.kind == .snapshotMark { details.keeping.passed(mark: entry.index, position: state.machine.lastPosition) }
         if entry.kind == .snapshotMark, mayReplaceSnapshot {
             snapshots.awaitingDetails = nil
             snapshots.schedule.ended()
         }
-        guard snapshots.schedule.applied(entry, events: events, jobBytes: state.machine.jobBytes) else { return }
+        if snapshots.schedule.applied(entry, events: events, jobBytes: state.machine.jobBytes) {
+            takeSnapshot(upTo: entry.summary)
+        }
+    }
+
+    /// `last`: the entry that was applied last.
+    mutating func takeSnapshot(upTo last: EntrySummary) {
         if !details.cache.unneeded.isEmpty, isDiskShortForDetails {
             effects.append(.details(.drop(keys: details.cache.unneeded)))
         }
-        let effect = EngineEffect.takeSnapshot(state.history.hasJournal ? state.forSaving : state, upTo: entry.summary)
+        let effect = EngineEffect.takeSnapshot(state.history.hasJournal ? state.forSaving : state, upTo: last)
         guard state.machine.largeDetailsBytes > 0 else { return holdForArchive(effect) }
         // It only refers to them, and the log that has them will be released.
         store(details.cache.flush())
-        snapshots.awaitingDetails = (effect, details.upkeep.sync(into: &effects))
+        snapshots.awaitingDetails = (effect, last.index, details.upkeep.sync(into: &effects))
     }
 
+    mutating func stopAwaitingDetails() { if let effect = snapshots.awaitingDetails.take()?.effect { holdForArchive(effect) } }
+
     mutating func releaseSnapshotsAwaitingDetails() {
-        if let (effect, sync) = snapshots.awaitingDetails, details.upkeep.hasEnded(sync: sync) {
-            snapshots.awaitingDetails = nil
-            holdForArchive(effect)
-        }
+        if let sync = snapshots.awaitingDetails?.sync, details.upkeep.hasEnded(sync: sync) { stopAwaitingDetails() }
         guard let incoming = snapshots.incoming, prepareToInstall(incoming.state) else { return }
         snapshots.incoming = nil
         offer(incoming.snapshot, incoming.state, storedBytes: incoming.storedBytes)
@@ -79,14 +83,12 @@ extension Engine {
             var own: LogIndex?
             if case .takeSnapshot(_, let last) = effect { own = last.index }
             let verdict = archive.verdict(on: ticket, isOwn: own != nil, context)
-            if let own, verdict == .skip || verdict == .force {
-                effects.append(.notice(.snapshotBeforeArchive(index: own, isForced: verdict == .force)))
-            }
+            if let own, verdict == .skip, !snapshots.wasSkipped { effects.append(.notice(.snapshotSkipped(index: own))) }
             if own != nil, verdict != .wait { snapshots.wasSkipped = verdict == .skip }
             switch verdict {
             case .wait: snapshots.held.append((effect, ticket))
             case .skip: snapshots.schedule.ended()
-            case .proceed, .force: effects.append(effect)
+            case .proceed: effects.append(effect)
             }
         }
     }
@@ -106,6 +108,8 @@ extension Engine {
         for peer in replica.peers {
             effects.append(.transfer(to: peer, .tookSnapshot(taken)))
         }
+        // A full peer may be waiting to hear that the details are in files.
+        if details.isInUse { reportCondition() }
     }
 
     /// This node has written a snapshot from which no state can be read, so a rule for snapshots is wrong, here and most likely
@@ -151,7 +155,7 @@ extension Engine {
         snapshots.repair.interrupt()
         if snapshots.incoming.take() != nil { details.repair.restart() }
         snapshots.fetch = SnapshotFetch(snapshot, peers: replica.peers, first: peer, now: turn.now.monotonic, &actions)
-        effects.append(.notice(.fetchesSnapshot(index: snapshot.index, from: peer)))
+        if !snapshots.hasFetchFailed { effects.append(.notice(.fetchesSnapshot(index: snapshot.index, from: peer))) }
         perform(actions)
     }
 
@@ -195,6 +199,7 @@ extension Engine {
         snapshots.fetch = nil
         if snapshots.incoming.take() != nil { details.repair.restart() }
         guard !snapshots.repair.isRepairing(snapshot) else { return snapshotRepairFailed(isLost: noPeerHasIt) }
+        snapshots.hasFetchFailed = !noPeerHasIt
         drive(.snapshotFetchFailed(snapshot))
     }
 
@@ -244,6 +249,7 @@ extension Engine {
         state.collectDetails()
         details.cache.endAll()
         details.installed = snapshot.index
+        snapshots.hasFetchFailed = false
         noteMovedResults()
         state.continueRecording(of: history, storesFinished: storesFinished)
         archive.installedSnapshot(before: state.history.nextPosition)
@@ -266,7 +272,7 @@ extension Engine {
         switch transfer {
         case .askContents, .askContentsAt, .askChunk, .askBlock:
             // A node in repair would have to fetch a backlog that is only in the log one block at a time.
-            if case .askContents(nil) = transfer, deferredSnapshotBytes > 0 { requestSnapshot() }
+            if case .askContents(nil) = transfer, snapshots.schedule.deferredBytes > 0 { requestSnapshot() }
             effects.append(.answer(to: peer, transfer))
         case .askCorruptBlock(let index, _):
             if index <= replica.log.base.index { requestSnapshot() }

@@ -7,12 +7,16 @@ struct LogGrowth: Sendable {
     private(set) var entries: UInt64 = 0
     /// The part of `bytes` that has piled up jobs.
     private(set) var backlogBytes: UInt64 = 0
-    /// The accounted size of all jobs: now, and the largest since the mark.
+    /// The accounted size of all jobs: at the mark, now, and the largest since.
+    let firstJobBytes: Int
     private(set) var jobBytes: (now: Int, peak: Int)
     /// By how much entries with purges have shrunk a large backlog.
     private(set) var purgedBytes = 0
 
-    init(jobBytes: Int) { self.jobBytes = (jobBytes, jobBytes) }
+    init(jobBytes: Int) {
+        firstJobBytes = jobBytes
+        self.jobBytes = (jobBytes, jobBytes)
+    }
 
     /// Counts an applied entry. `jobBytes`: the size of all jobs after it.
     mutating func add(_ entry: Entry, events: [JobEvent], jobBytes: Int, _ backlog: EngineSettings.Backlog) {

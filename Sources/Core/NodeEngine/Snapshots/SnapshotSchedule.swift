@@ -16,13 +16,15 @@ struct SnapshotSchedule: Sendable {
     private(set) var isTaking = false
     /// The bytes that were put off before the last mark, until a snapshot has them: one may fail.
     private var unsavedBytes: UInt64 = 0
+    /// What the log and the jobs grew by between the newest snapshot and the last mark.
+    private var marked: (logBytes: UInt64, jobBytes: UInt64) = (0, 0)
     /// The newest snapshot's size on disk.
     private(set) var newestBytes: UInt64
     /// One more snapshot would free much space: the one before the newest, and the log between them. Assumed after a start.
     private var isSecondUseful = true
     /// The log before the last mark, if that followed a backlog which had shrunk. The next snapshot releases it.
     private var shrunkBacklogBytes: UInt64 = 0
-    /// When this node has last proposed a mark, in monotonic milliseconds.
+    /// When this node has last proposed a mark, or done without one, in monotonic milliseconds.
     private var proposedAt: UInt64 = 0
     /// A node needs a snapshot although the log has not grown.
     private(set) var isMarkWanted = false
@@ -56,15 +58,33 @@ struct SnapshotSchedule: Sendable {
             || large >= max(minimum, 3 * UInt64(growth.jobBytes.now))
     }
 
-    /// Whether snapshots would free enough of the details files. Purged details count only if the disks `areShort`, since a
-    /// snapshot ends the chance to undo a purge.
-    func wouldFreeDetails(areShort: Bool, now: UInt64) -> Bool {
+    /// Whether snapshots would free enough of the details files. `keepsPurged`: a purge may yet be undone, which they would end.
+    func wouldFreeDetails(areShort: Bool, keepsPurged: Bool, now: UInt64) -> Bool {
         guard now >= proposedAt + Self.pauses.lowerBound else { return false }
+        let (dead, jobBytes) = (details.endedBytes + details.purgedBytes, UInt64(growth.jobBytes.now))
+        let isQuiet = now >= details.endedAt + 2 * Self.pauses.lowerBound
+        let least = max(minimum / 64, isQuiet ? jobBytes / 16 : jobBytes)
+        if areShort { return details.isUncounted || dead > least }
         // While a drain goes on, a later snapshot costs less and frees more.
         let isDraining = now < details.endedAt + Self.pauses.lowerBound / 5
-        guard areShort else { return details.endedBytes >= max(2 * minimum, details.liveBytes / 2 * (isDraining ? 16 : 1)) }
-        return details.isUncounted || details.endedBytes + details.purgedBytes > max(minimum / 64, UInt64(growth.jobBytes.now))
+        let due = max(2 * minimum, details.liveBytes / 2 * (isDraining ? 16 : 1))
+        guard !keepsPurged else { return details.endedBytes >= due }
+        return dead >= due
+            || isQuiet && (dead > max(least, details.liveBytes / 2) || details.isUncounted && details.liveBytes == 0)
     }
+
+    /// Whether jobs have ended whose space results are waiting for.
+    func wouldAdmitResults(now: UInt64) -> Bool {
+        now >= proposedAt + Self.pauses.lowerBound / 10 && (details.endedBytes > 0 || growth.jobBytes.now < growth.jobBytes.peak)
+    }
+
+    /// Whether a follower whose log can't grow needs one, to release a segment before it has used up its spares.
+    func isDueForFullFollower(segmentBytes: UInt64) -> Bool {
+        max(growth.bytes, growth.entries * Self.pageBytes) >= max(segmentBytes, newestBytes) / 2
+    }
+
+    /// Whether a snapshot would differ from the last one, which isn't too recent.
+    func wouldBeNew(now: UInt64) -> Bool { growth.entries > 0 && now >= proposedAt + Self.pauses.lowerBound / 5 }
 
     /// Most of a large backlog is gone, so a snapshot would be small. The log must have grown too, or a mistaken bulk purge would
     /// release the entries from which it can be undone.
@@ -84,7 +104,13 @@ struct SnapshotSchedule: Sendable {
     }
 
     /// The log that these two snapshots would release.
-    var releasableBytes: UInt64 { shrunkBacklogBytes + (hasBacklogShrunk ? growth.bytes : 0) }
+    private var releasableBytes: UInt64 { shrunkBacklogBytes + (hasBacklogShrunk ? growth.bytes : 0) }
+
+    /// What the log has grown by since the newest snapshot.
+    var loggedBytes: UInt64 { marked.logBytes + growth.bytes }
+
+    /// The same for the accounted size of the jobs.
+    var addedJobBytes: UInt64 { marked.jobBytes + UInt64(max(0, growth.jobBytes.now - growth.firstJobBytes)) }
 
     /// The bytes of a backlog that are only in the log, beyond what it may grow by between two snapshots anyway.
     var deferredBytes: UInt64 { unsavedBytes + deferredSinceMark }
@@ -127,6 +153,18 @@ struct SnapshotSchedule: Sendable {
             growth.add(entry, events: events, jobBytes: jobBytes, backlog)
             return false
         }
+        return begin(jobBytes: jobBytes)
+    }
+
+    /// The same for a node that takes one without a mark, since its log is full.
+    mutating func beginUnmarked(jobBytes: Int, now: UInt64) -> Bool {
+        guard !isTaking, now >= proposedAt + Self.pauses.lowerBound / 5 else { return false }
+        proposedAt = now
+        return begin(jobBytes: jobBytes)
+    }
+
+    private mutating func begin(jobBytes: Int) -> Bool {
+        marked = (loggedBytes, addedJobBytes)
         shrunkBacklogBytes = hasBacklogShrunk ? growth.bytes : 0
         unsavedBytes = deferredBytes
         isSecondUseful = hasUsedReserve || haveJobsHalved
@@ -145,7 +183,7 @@ struct SnapshotSchedule: Sendable {
     mutating func ended() { isTaking = false }
 
     /// There is a new newest snapshot, taken here or fetched.
-    mutating func kept(storedBytes: UInt64) { (newestBytes, unsavedBytes) = (storedBytes, 0) }
+    mutating func kept(storedBytes: UInt64) { (newestBytes, unsavedBytes, marked) = (storedBytes, 0, (0, 0)) }
 
     /// The state now comes from a fetched snapshot.
     mutating func installed(jobBytes: Int, details: DetailsGrowth = DetailsGrowth()) {

@@ -14,11 +14,17 @@ struct Snapshots: Sendable {
     /// A fetched snapshot that waits until the node has the details that it names.
     var incoming: (snapshot: SnapshotReference, state: AppliedState, storedBytes: UInt64, foundBefore: UInt64)?
     /// This node's own, while it waits for a sync of the details files.
-    var awaitingDetails: (effect: EngineEffect, sync: UInt64)?
+    var awaitingDetails: (effect: EngineEffect, index: LogIndex, sync: UInt64)?
     /// Snapshots that wait for the archive: at most one of this node's, and one that was fetched.
     var held: [(effect: EngineEffect, ticket: SnapshotTicket)] = []
     /// The last one was skipped, so the log is longer than usual.
     var wasSkipped = false
+    /// The last fetch has failed, and the node's log has said so.
+    var hasFetchFailed = false
+    /// The last snapshot through which the log was released without keeping an older one.
+    var releasedThrough: LogIndex = 0
+    /// The newest snapshot that was found corrupt, until it is repaired.
+    var corrupt: LogIndex = 0
     /// No file has anything of the entries up to this one.
     var erasedLog: LogIndex = 0
 }

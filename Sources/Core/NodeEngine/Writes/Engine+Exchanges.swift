@@ -23,7 +23,7 @@ extension Engine {
         }
         guard needsEntry(write), !answeredAsNoOp(write, waited: false) else { return }
         if !room.disk.isShort, !archive.holdsBackWrites, !state.machine.hasUnbuiltNames, !details.isBehind,
-            !room.backlog.isWatchful, room.memory.hasRoomForAnyPost(of: UInt64(growth))
+            !room.intake.isWatchful, !room.backlog.isWatchful, room.memory.hasRoomForAnyPost(of: UInt64(growth))
         {
             room.memory.reserve(UInt64(growth))
             return queue(write, growth: UInt64(growth))
@@ -63,6 +63,7 @@ extension Engine {
         }
         var delay = details.isBehind ? delay(of: facts) : nil
         if archive.holdsBackWrites, operation.feedsArchive { delay = (Self.archiveIsBehind, .journalQueueBytes) }
+        if delay == nil, room.intake.isWatchful { delay = delayForRoom(of: operation, facts) }
         guard let refusal = delay?.error ?? reserveRoom(for: operation, facts, growth: growth) else { return nil }
         // Alone, an operation without an effect would have been answered before these limits applied.
         switch prospect {

@@ -35,6 +35,9 @@ extension Engine {
         if answeredAsNoOp(write, waited: waited) { return }
         if facts.table == .bulkOperations || archive.holdsBackWrites, refusesForArchive(write) { return }
         if details.isBehind, let (error, budget) = delay(of: facts) { return refuse(write.client, error, over: budget) }
+        if room.intake.isWatchful, let (error, budget) = delayForRoom(of: write.call.command, facts) {
+            return refuse(write.client, error, over: budget)
+        }
         if facts.table == .schedules, let refusal = refusal(ofTimingIn: write.call.command) {
             return answerNoOp(write, .refused(refusal))
         }

@@ -11,9 +11,9 @@ package struct ArchiveStatus: Sendable, Equatable {
         package var unavailable: UInt64 = 0
         /// What no member has.
         package var lost: UInt64 = 0
-        /// This node gives up its oldest files because its disk is nearly full.
+        /// This node's disk has no room to spare.
         package var isShort = false
-        /// No reachable node has room, so the cluster loses its oldest history.
+        /// No reachable node has, so posts will be refused.
         package var isClusterShort = false
         /// This node's limits are lower than another voter's.
         package var isLimited = false

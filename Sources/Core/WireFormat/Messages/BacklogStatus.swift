@@ -1,4 +1,5 @@
 package import BoardRules
+import Primitives
 
 /// The large details that a node keeps on its disk.
 package struct BacklogStatus: Sendable, Equatable {
@@ -29,13 +30,19 @@ package struct BacklogStatus: Sendable, Equatable {
 
     package init() {}
 
+    /// Trashed jobs count too, and no worker drains those.
+    package static func limitRemedy(on board: String?) -> String {
+        let option = ShellWord.option("--board", board ?? "BOARD")
+        return "let workers drain them, raise backlog_bytes, or empty the trash with: jobboard bulk purge --all \(option)"
+    }
+
     /// For operators; nil if nothing is refused.
     package var refusalText: String? {
         switch refusal {
         case .nothing: nil
         case .limit:
-            "large posts are refused: details take \(bytes >> 20) MiB of backlog_bytes (\(limit >> 20) MiB); let workers drain "
-                + "them, or raise backlog_bytes"
+            "large posts are refused: details take \(bytes >> 20) MiB of backlog_bytes (\(limit >> 20) MiB); "
+                + Self.limitRemedy(on: nil)
         case .disk: "large posts are refused: too many disks are nearly full; let workers drain the backlog, or free disk space"
         }
     }

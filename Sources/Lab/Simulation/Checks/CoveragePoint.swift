@@ -171,7 +171,6 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case archivesRetired = "archives_retired"
     /// For lack of space, with a copy elsewhere or without.
     case archivesGivenUp = "archives_given_up"
-    case lastResorts = "last_resorts"
     case archiveSyncsFailed = "archive_syncs_failed"
     case lossesDeclared = "losses_declared"
     case archivesErased = "archives_erased"

@@ -12,13 +12,11 @@ struct DiscardCheck {
         /// Its process has made the pages from this position on; nil before it has an archive.
         var start: UInt64?
         var wasShort = false
-        /// When it last got a message about the archive, by peer. Only looked up.
-        var heard: [Int: UInt64] = [:]
     }
 
     /// Only looked up.
     var nodes: [Int: Node] = [:]
-    /// What may be on no disk, because of retention, a last resort, or a fault of the only copy.
+    /// What may be on no disk, because of retention, or a fault of the only copy.
     private(set) var excused = Positions(all: RangeSet())
     /// What a fault or a restart has taken from a disk on which it was durable.
     var taken = Positions(all: RangeSet())

@@ -12,8 +12,6 @@ struct DiskWork {
     var snapshot: SnapshotWork?
     /// The headroom that the log last reported.
     var headroom = DiskHeadroom.ample
-    /// The size of a backlog for whose snapshots the log keeps room. Only a `RoomTrial` sets it.
-    var deferredBytes: UInt64 = 0
 
     /// The writes that the running sync makes durable.
     var inFlight: [LogWrite] { Array(writes.prefix(covered)) }

@@ -35,11 +35,9 @@ extension SimulatedCluster {
         return machine.format >= .five && !machine.purges.uncovered.contains(position)
     }
 
-    mutating func noteArchiveMessage(_ bytes: [UInt8], from peer: NodeID, at node: Int) {
+    mutating func noteArchiveMessage(_ bytes: [UInt8]) {
         switch bytes.withUnsafeBytes({ try? ArchiveMessage.decode($0) }) {
         case .answer(_, .events), .answer(_, .finished): report.coverage.add(.readsFromPeers)
-        case .report where time >= nodes[node].faults.pausedUntil && nodes[node].engine?.replica.peers.contains(peer) == true:
-            checker.discards.nodes[node, default: .init()].heard[Int(peer.rawValue) - 1] = time
         default: break
         }
     }

@@ -61,8 +61,11 @@ extension SimulatedCluster {
             // A disk that was damaged a moment ago may not know that yet.
             let isDamaged = nodes.indices.contains { $0 != node && nodes[$0].journal.disk.isCorrupt }
             checker.discards.excuse(isDamaged ? positions : positions.intersection(checker.discards.taken[part]), of: part)
-        case .lastResort:
-            report.coverage.add(.lastResorts)
+        case .retiredElsewhere:
+            let others = nodes.filter { $0.id != nodes[node].id }
+            guard others.contains(where: { $0.journal.options.maxBytes < SimulatedJournal.ampleBytes }) else {
+                throw Violation("\(what) to make room, although no node's limits say so")
+            }
             checker.discards.excuse(positions, of: part)
         case .replay: return checker.discards.taken[part].formUnion(positions)
         // The node may still be replaying the log of an older format.
@@ -73,23 +76,10 @@ extension SimulatedCluster {
             else { throw Violation("\(what) in format \(machine.format)") }
             checker.discards.excuse(positions, of: part)
         }
-        if reason == .shortage || reason == .lastResort, checker.discards.nodes[node]?.wasShort != true {
+        if reason == .shortage || reason == .retiredElsewhere, checker.discards.nodes[node]?.wasShort != true {
             throw Violation("\(what), but its disk has room")
         }
         checker.discards.nodes[node, default: .init()].discarded[part].formUnion(positions)
-    }
-
-    /// A node must not give up history for good while it hears of a voter whose disk has always had room.
-    func checkLastResort(_ orders: ArchiveOrders, at node: Int) throws(Violation) {
-        guard ArchivePart.allCases.contains(where: { orders.expendable[$0].lastResort.contains(.max - 1) }),
-            let configuration = nodes[node].engine?.replica.configuration
-        else { return }
-        for (other, peer) in nodes.enumerated() where other != node && configuration.voters.contains(peer.id) {
-            guard let heard = checker.discards.nodes[node]?.heard[other], time - heard < 1000 * setup.settings.archiveInterval,
-                checker.discards.nodes[other]?.wasShort != true
-            else { continue }
-            throw Violation("node \(nodes[node].id) may drop its oldest history although node \(peer.id) has room")
-        }
     }
 
     /// The log before a snapshot will be released, so the pages that the node has made of it must be safe.

@@ -39,15 +39,10 @@ extension SimulatedCluster {
         try reportDisk(at: node)
     }
 
-    mutating func lendSpare(_ isLent: Bool, at node: Int) throws {
-        nodes[node].log?.lendSpare(isLent)
-        try checkFreeSpace(at: node)
-    }
-
     mutating func reportDisk(at node: Int) throws {
         guard let log = nodes[node].log else { return }
         var report = DiskReport()
-        (report.freeBytes, report.spareBytes) = (log.freeBytes, log.removableSpareBytes)
+        report.spaceBytes = log.spaceBytes
         try step(node, [.diskReport(report)])
     }
 
@@ -81,8 +76,9 @@ extension SimulatedCluster {
         guard let log = nodes[node].log else { return }
         // A paused process checks later.
         guard time >= nodes[node].faults.freeAt else { return }
-        log.expectsGrowth = nodes[node].engine?.snapshotRoom.hasLargeDetails == true
-        if log.wantsSpare(deferred: nodes[node].work.deferredBytes) {
+        log.expectsGrowth = nodes[node].engine?.expectsGrowth == true
+        if let budget = nodes[node].engine?.diskBudget { log.reserve.budget = budget }
+        if log.wantsSpare() {
             var failure: DiskError.Reason?
             do throws(DiskError) {
                 try SparePreparer.prepare(on: nodes[node].disk, segmentBytes: setup.segmentBytes, atMost: 2)

@@ -8,7 +8,6 @@ import WireFormat
 
 extension SimulatedCluster {
     mutating func perform(_ work: JournalWork, at node: Int) throws {
-        if case .tend(let orders) = work { try checkLastResort(orders, at: node) }
         nodes[node].journal.queues.work.append(work)
         if time >= nodes[node].journal.queues.stalledUntil { try carryOutWork(at: node) }
     }

@@ -94,7 +94,7 @@ extension SimulatedCluster {
         }
         if let transfer {
             guard nodes[to].isRunning else { return try repairHears(to, transfer.transfer, from: transfer.from) }
-            if case .archive(let bytes) = transfer.transfer { noteArchiveMessage(bytes, from: transfer.from, at: to) }
+            if case .archive(let bytes) = transfer.transfer { noteArchiveMessage(bytes) }
             return try step(to, [.transfer(from: transfer.from, transfer.transfer)])
         }
         let tag = BlockCodec.clusterTag(setup.settings.cluster)

@@ -44,7 +44,6 @@ extension SimulatedCluster {
         if let found = replica.snapshot { try checker.tookSnapshot(found, at: nodes[node].id) }
         if let journal = nodes[node].journal.service {
             checker.discards.nodes[node]?.start = nil
-            checker.discards.nodes[node]?.heard = [:]
             try checkDiscards(at: node)
             // This is part of the start, so a pause that is planned for this time must not drop it.
             let pausedUntil = exchange(&nodes[node].faults.pausedUntil, with: 0)
@@ -226,7 +225,6 @@ extension SimulatedCluster {
         case .computeDigest(let state):
             try step(node, [.digestComputed(state.index, Fingerprint.of(state.machine))])
         case .eraseLog: try eraseLog(at: node)
-        case .lendSpare(let isLent): try lendSpare(isLent, at: node)
         case .raiseFolder(let format): try raiseFolder(of: node, to: format)
         case .backup: throw Violation("no client has asked for a backup")
         case .journal(let work): try perform(work, at: node)
@@ -249,10 +247,6 @@ extension SimulatedCluster {
         case .notice(.memoryIsShort(true, _, _)): report.coverage.add(.memoryShort)
         case .notice(.archive(let part, .skipped(let positions))):
             try check(positions, of: part, discardedFor: .replicated, at: node)
-        case .notice(.snapshotBeforeArchive(_, true)):
-            guard engine.replica.headroom != .ample else { throw Violation("node \(nodes[node].id) forces a snapshot") }
-            checker.discards.excuse(RangeSet(0..<engine.state.history.nextPosition), of: .finished)
-            checker.discards.excuse(RangeSet(0..<engine.state.history.nextPosition), of: .events)
         case .notice(.health(_, .some)): report.coverage.add(.sickNodesFound)
         case .notice(.details(.missing(1...))): report.coverage.add(.detailsFetched)
         case .notice(.tooOldToLead): try refusedOldFormat(at: node)

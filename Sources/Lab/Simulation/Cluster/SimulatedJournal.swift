@@ -6,7 +6,7 @@ import NodeEngine
 import NodeStorage
 import WireFormat
 
-/// The archive of a simulated node. It has its own disk.
+/// The archive of a simulated node. It has its own disk, unless a trial lets it share the log's space.
 struct SimulatedJournal {
     /// Small enough that watches read old events from the journal, and enough for those that the journal can lack after a
     /// crash: the rest of a page.
@@ -31,6 +31,8 @@ struct SimulatedJournal {
     let disk = SimulatedDisk()
     let isKept: Bool
     var options: JournalOptions
+    /// Of its own disk.
+    private let budget: DiskBudget
     let discards = Discards()
     /// Nil while the node is down.
     private(set) var service: JournalService?
@@ -50,15 +52,17 @@ struct SimulatedJournal {
         var options = JournalOptions(maxBytes: isSmall ? (14 + random.below(16)) << 10 : Self.ampleBytes)
         // Files of two pages, so that a run has several.
         options.maxSegmentBytes = 8 << 10
-        options.freeBytes = random.below(2) << 12
+        budget = DiskBudget(segmentBytes: random.below(2) << 10)
         (self.options, self.random) = (options, random)
     }
 
     /// The process starts.
-    mutating func open() throws {
+    mutating func open(sharing reserve: DiskReserve?) throws {
         guard isKept else { return }
         disk.kill()
-        let service = try JournalService(on: disk, cluster: "simulated", options: options, finished: options)
+        let service = try JournalService(
+            on: disk, cluster: "simulated", options: options, finished: options, reserve: reserve ?? DiskReserve(on: disk, budget)
+        )
         for part in ArchivePart.allCases {
             service.files(of: part)?.willDiscard = { [discards] in discards.all.append((part, $0)) }
         }

@@ -92,13 +92,15 @@ struct SimulatedNode {
         defer { (folder.isBeginning, folder.lacking) = (false, nil) }
         var random = SplitMix64(seed: seed, for: "operator")
         if random.below(8) == 0 { try expectRefusal(ofWrongFileFor: voters, settings, options, time, seed) }
-        try journal.open()
+        settings.disk.segmentBytes = options.segmentBytes
+        let reserve = DiskReserve(on: disk, settings.disk)
+        try journal.open(sharing: disk.neighbour == nil ? nil : reserve)
         // The operator may or may not say that the folder was emptied.
         let isTold = random.below(2) == 0
         let found = try NodeRecovery.open(
             on: disk, node: id, voters: voters, settings: settings, options: options, chunkBytes: Self.chunkBytes,
             emptyLog: folder.isBeginning ? .beginning : folder.isEmptied && isTold ? .lost : .unexplained,
-            lacking: folder.lacking, journal: journal.service, seed: seed, now: moment(time))
+            lacking: folder.lacking, journal: journal.service, reserve: reserve, seed: seed, now: moment(time))
         guard case .whole(let node) = found else {
             if case .damaged(let repair) = found { self.repair = repair }
             folder.beginRepair()
@@ -122,7 +124,9 @@ struct SimulatedNode {
         if node.engine.state.machine.largeDetailsBytes == 0 { details.settle(files: detailsFiles) }
         folder.start()
         work.headroom = .ample
-        files = (node.log, SnapshotService(on: disk, settings: settings, chunkBytes: Self.chunkBytes, pageBytes: Self.pageBytes))
+        let snapshots = SnapshotService(
+            on: disk, settings: settings, chunkBytes: Self.chunkBytes, pageBytes: Self.pageBytes, reserve: reserve)
+        files = (node.log, snapshots)
         return node.recovery.torn != nil
     }
 

@@ -67,20 +67,16 @@ package struct DetailsTrial: Sendable {
 
     private func makeCluster() -> SimulatedCluster {
         let nodes = mishap == .damageAlone ? 1 : 3
-        var cluster = SimulatedCluster(seed: seed, nodes: nodes, plan: FaultPlan(), workload: .archiveOnly) { setup in
+        return SimulatedCluster(seed: seed, nodes: nodes, plan: FaultPlan(), workload: .archiveOnly) { setup in
             setup.segmentBytes = 64 << 10
             (setup.settings.snapshotBytes, setup.settings.backlog.bytes) = (8 << 10, .max)
             (setup.settings.archiveQueueBytes, setup.settings.erasurePause) = (1 << 20, 0)
             setup.settings.limits.largeDetailsBytes = 100
             (setup.settings.details.cacheBytes, setup.settings.details.batchBytes) = (8 << 10, 4 << 10)
             (setup.settings.details.fileBytes, setup.settings.details.slackBytes) = (16 << 10, Self.slackBytes)
-            (setup.settings.details.scrubRate, setup.settings.details.freeBytes) = (1 << 10, 128 << 10)
-            // As on a real node, the space that is kept for snapshots is several times their size.
-            if mishap == .fullFollowers { (setup.segmentBytes, setup.settings.details.freeBytes) = (256 << 10, 32 << 20) }
+            (setup.settings.details.scrubRate, setup.settings.disk.ampleBytes) = (1 << 10, 128 << 10)
+            if mishap == .fullFollowers { setup.segmentBytes = 256 << 10 }
         }
-        // The archive gives way on a short disk.
-        for node in cluster.nodes.indices { cluster.nodes[node].journal.options.freeBytes = 512 << 10 }
-        return cluster
     }
 
     // MARK: Mishaps

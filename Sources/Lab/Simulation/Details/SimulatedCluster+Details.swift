@@ -34,7 +34,7 @@ extension SimulatedCluster {
         var reports: [DetailsReport] = []
         for work in waiting.prefix(count) {
             let files = nodes[node].detailsFiles
-            if case .drop = work { nodes[node].details.putOffCopies() }
+            if work.isDrop { nodes[node].details.putOffCopies() }
             let isStoring = if case .store = work { true } else { false }
             let cutsPower = phase == .faulty && plan.powerLossEvery > 0 && !isStoring && nodes[node].details.random.below(24) == 0
             if cutsPower { nodes[node].disk.callsUntilPowerLoss = 1 + Int(nodes[node].details.random.below(6)) }
@@ -76,6 +76,7 @@ extension SimulatedCluster {
     /// The node relies on a snapshot with this state from now on.
     mutating func promiseDetails(of state: AppliedState, at node: Int) throws {
         guard state.machine.largeDetailsBytes > 0, nodes[node].details.isWhole, !checker.mayHaveLostDetails else { return }
+        guard !nodes[node].details.queues.joined().contains(where: \.isDrop) else { return }
         var keys = state.machine.detailsReferences.map(\.key)
         if nodes[node].details.mayLackEnded {
             guard nodes.allSatisfy(\.details.isWhole) else { return }
@@ -122,6 +123,10 @@ extension SimulatedCluster {
 extension SimulatedNode {
     /// The closed ones.
     var detailsFiles: [String] { disk.names.filter { $0.hasPrefix("details-0") } }
+}
+
+extension DetailsWork {
+    fileprivate var isDrop: Bool { if case .drop = self { true } else { false } }
 }
 
 extension DetailsReport {

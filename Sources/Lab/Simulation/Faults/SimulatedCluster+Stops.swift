@@ -1,5 +1,6 @@
 import BoardRules
 import Consensus
+import DiskSimulation
 import NodeEngine
 import WireFormat
 
@@ -29,11 +30,15 @@ extension SimulatedCluster {
         try keepWriting(for: Self.noticingTime + random.below(500_000))
     }
 
-    /// Takes the last byte of a disk, and writes until its node is short of space.
-    mutating func fillDisk(of node: Int) throws {
-        nodes[node].disk.capacity = nodes[node].disk.usedSpace
+    /// Takes all space of a disk, its reserve too, and writes until its node is short of space. `isWholly`: otherwise
+    /// there is enough left for snapshots, so that the node goes on storing entries.
+    mutating func exhaustDisk(of node: Int, isWholly: Bool) throws {
+        try nodes[node].disk.hold(0)
+        nodes[node].disk.capacity = isWholly ? 0 : nodes[node].disk.usedSpace + setup.segmentBytes
         nodes[node].details.wasFull = true
-        for _ in 0..<100 where nodes[node].engine?.replica.headroom != .exhausted { try keepWriting(for: 50_000) }
+        for _ in 0..<(isWholly ? 100 : 10) where nodes[node].engine?.replica.headroom != .exhausted {
+            try keepWriting(for: 50_000)
+        }
         guard nodes[node].engine?.replica.headroom.isShort == true else {
             throw Violation("node \(nodes[node].id) has room on a full disk:\n\(description)")
         }

@@ -27,7 +27,7 @@ package struct TakeoverTrial: Sendable {
             }
         }
         if !fillsFirst { try cluster.cut(cuts, countedFrom: first) }
-        try cluster.fillDisk(of: (first + Self.full) % 5)
+        try cluster.exhaustDisk(of: (first + Self.full) % 5, isWholly: hasBetterMajority)
         if fillsFirst { try cluster.cut(cuts, countedFrom: first) }
         try cluster.keepWriting(for: 4_000_000)
         if hasBetterMajority {

@@ -6,14 +6,17 @@ import NodeEngine
 import NodeStorage
 import WireFormat
 
-/// The cluster of a `RoomTrial` or `DetailsTrial`, with its only client. Here a node's log and archive share one disk.
+/// The cluster of a `RoomTrial`, `DiskTrial` or `DetailsTrial`, with its only client. Here a node's log and archive share one disk.
 struct RoomRun {
     static let connection = SimulatedCluster.maintenanceConnection - 1
     /// How long a request may take with its retries, in microseconds.
-    private static let timeout: UInt64 = 8_000_000
+    private static let timeout: UInt64 = 25_000_000
+
+    private static let checkPause: UInt64 = 50_000
 
     var cluster: SimulatedCluster
-    private var capacities: [UInt64]
+    /// Nil in trials that damage files.
+    var truthCheck: TruthCheck?
     private var lastRequest: UInt64 = 0
     private var lastSequence: UInt64 = 0
     /// The term of the leader that knows the client's session.
@@ -22,11 +25,27 @@ struct RoomRun {
 
     init(cluster: SimulatedCluster) {
         self.cluster = cluster
-        capacities = cluster.nodes.map { _ in .max }
+        for node in cluster.nodes {
+            node.disk.neighbour = node.journal.disk
+            node.journal.disk.neighbour = node.disk
+        }
     }
 
     var runningNodes: [Int] { cluster.nodes.indices.filter { cluster.nodes[$0].isRunning } }
     var followers: [Int] { runningNodes.filter { cluster.nodes[$0].id != cluster.leader?.id } }
+
+    var description: String {
+        let disks: [String] = cluster.nodes.map { node in
+            let files = [node.disk, node.journal.disk].flatMap { disk in
+                disk.names.map { "\($0) \(disk.contents($0)?.count ?? 0)" }
+            }
+            let status = node.engine?.status
+            return "node \(node.id) holds \(node.disk.heldSpace()) for \(node.log?.reserve.budget.reserveBytes ?? 0), lacks "
+                + "\(status?.backlog?.missing ?? 0) details, is short for \(status?.archive.parts(where: \.isShort) ?? "nothing"), "
+                + "copies \(status?.archive.parts { $0.missing > 0 } ?? "nothing"), and has " + files.joined(separator: ", ")
+        }
+        return ([cluster.description] + disks).joined(separator: "\n")
+    }
 
     mutating func start() throws {
         cluster.planStarts()
@@ -51,20 +70,16 @@ struct RoomRun {
     // MARK: Disks
 
     mutating func leave(_ bytes: UInt64, freeAt node: Int) {
-        capacities[node] = cluster.nodes[node].disk.usedSpace + cluster.nodes[node].journal.disk.usedSpace + bytes
+        let (log, archive) = (cluster.nodes[node].disk, cluster.nodes[node].journal.disk)
+        log.capacity = log.usedSpace + archive.usedSpace + bytes
+        archive.capacity = log.capacity
         cluster.checker.discards.nodes[node, default: .init()].wasShort = true
         cluster.nodes[node].details.wasFull = true
     }
 
-    /// Does what a real node's timer does: tells the log and the archive what to keep room for, and the engine what is free.
+    /// Does what a real node's timer does.
     private mutating func checkDisk(of node: Int) throws {
-        guard let room = cluster.nodes[node].engine?.snapshotRoom else { return }
-        let (log, archive, capacity) = (cluster.nodes[node].disk, cluster.nodes[node].journal.disk, capacities[node])
-        log.capacity = capacity - min(capacity, archive.usedSpace)
-        archive.capacity = capacity - min(capacity, log.usedSpace)
-        cluster.nodes[node].journal.service?.leave(room)
-        cluster.nodes[node].journal.service?.finished?.flush()
-        cluster.nodes[node].work.deferredBytes = room.deferredBytes
+        if cluster.time % 1_000_000 < Self.checkPause { cluster.nodes[node].journal.service?.finished?.flush() }
         try cluster.checkFreeSpace(at: node)
         try cluster.reportDisk(at: node)
     }
@@ -79,14 +94,15 @@ struct RoomRun {
     private mutating func advance() throws {
         try cluster.advance(until: cluster.time + 1000)
         guard cluster.time >= nextDiskCheck else { return }
-        nextDiskCheck = cluster.time + 50_000
+        nextDiskCheck = cluster.time + Self.checkPause
         for node in runningNodes { try checkDisk(of: node) }
+        try truthCheck?.check(cluster)
     }
 
     mutating func wait(for what: String, until condition: (SimulatedCluster) throws -> Bool) throws {
         let end = cluster.time + Self.timeout
         while try !condition(cluster) {
-            guard cluster.time < end else { throw Violation("there is no end to the wait for \(what):\n\(cluster.description)") }
+            guard cluster.time < end else { throw Violation("there is no end to the wait for \(what):\n\(description)") }
             try advance()
         }
     }

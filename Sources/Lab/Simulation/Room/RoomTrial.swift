@@ -26,7 +26,7 @@ package struct RoomTrial: Sendable {
 
     private static let board = "room"
     private static let segmentBytes: UInt64 = 128 << 10
-    /// What the archive leaves free, as on a real node.
+    /// What the reserve and the archive leave free, apart from the room for snapshots.
     private static let marginBytes = 4 * segmentBytes
 
     private let seed: UInt64
@@ -84,7 +84,7 @@ package struct RoomTrial: Sendable {
             setup.settings.replica.appendBytes = 64 << 10
             setup.settings.snapshotBytes = 64 << 10
             setup.settings.backlog.bytes = 32 << 10
-            setup.settings.backlog.freeBytes = 2 * Self.marginBytes
+            setup.settings.disk.ampleBytes = Self.marginBytes
             setup.settings.archiveQueueBytes = 1 << 20
             setup.settings.limits.largeDetailsBytes = hasDetailsFiles ? 1000 : .max
             setup.settings.details.countAsMemory = true
@@ -94,7 +94,6 @@ package struct RoomTrial: Sendable {
         for node in cluster.nodes.indices {
             cluster.nodes[node].installed.memoryBytes = memoryBytes
             cluster.nodes[node].journal.options.maxSegmentBytes = 64 << 10
-            cluster.nodes[node].journal.options.freeBytes = Self.marginBytes
         }
         return cluster
     }
@@ -186,5 +185,5 @@ extension Outcome {
 }
 
 extension Response {
-    fileprivate var brief: Substring { "\(self)".prefix(300) }
+    var brief: Substring { "\(self)".prefix(300) }
 }

@@ -26,8 +26,8 @@ export function archiveTroubles(status) {
   return [
     ...each('bad', 'Archive damaged', (part) => part.unacknowledged > 0, (part) => `No member has the ${part.name} of ${
       positions(part.lost_ranges)}. This is shown until you run 'jobboard acknowledge-loss'.`),
-    ...each('bad', 'Archive shrinking', (part) => part.cluster_short_of_space,
-      (part) => `The cluster is losing its oldest ${part.name} for lack of disk space.`),
+    ...each('bad', 'Archive full', (part) => part.cluster_short_of_space,
+      (part) => `No reachable node has room to spare for ${part.name}, so posts will be refused.`),
     ...each('bad', 'Archive unavailable', (part) => part.unavailable > 0,
       (part) => `Only silent members may have ${amount(part, part.unavailable)}.`),
     ...each('warning', 'Overloaded', (part) => part.holds_back_writes,

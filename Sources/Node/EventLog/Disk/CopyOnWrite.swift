@@ -2,7 +2,6 @@ import Glibc
 
 /// The log counts on overwriting its preallocated segments without new space. On copy-on-write file systems that needs help.
 enum CopyOnWrite {
-    private static let ballastBytes: off_t = 128 << 20
     private static let step: off_t = 4 << 20
 
     /// Makes new files in the folder be overwritten in place, like `chattr +C`. Only btrfs has that; others refuse it.
@@ -14,25 +13,24 @@ enum CopyOnWrite {
         _ = ioctl(folder, 0x4008_6602, &flags)
     }
 
-    /// XFS shares the blocks of a file that was copied, until they are overwritten. So the empty `ballast` file holds space for
-    /// that, if plenty is free. A copy doesn't share blocks that were never written.
-    static func reserve(in ballast: Int32, _ disk: statvfs) {
-        var (status, geometry) = (stat(), [UInt8](repeating: 0, count: 112))
-        let wanted = min(ballastBytes, off_t(disk.f_blocks * disk.f_frsize / 8))
-        // Only XFS answers XFS_IOC_FSGEOMETRY_V1.
-        guard off_t(clamping: disk.f_bavail * disk.f_frsize) > 3 * wanted, ioctl(ballast, 0x8070_5864, &geometry) == 0,
-            fstat(ballast, &status) == 0, status.st_blocks * 512 < wanted - step
-        else { return }
-        _ = posix_fallocate(ballast, 0, wanted)
+    /// Whether a write to `file` that ends at `end` only overwrites.
+    static func overwrites(_ file: Int32, upTo end: off_t) -> Bool {
+        var status = stat()
+        return fstat(file, &status) == 0 && end <= status.st_size
     }
 
-    /// Frees a part of the ballast if a write to `file` that ends at `end` would not make it grow. False if nothing was freed.
-    static func makeRoom(for file: Int32, upTo end: off_t, ballast name: String, in folder: Int32) -> Bool {
+    /// Frees a part of the reserve for a call that has failed for lack of space, although it adds no data: XFS shares the blocks
+    /// of a file that was copied until they are overwritten, and btrfs counts its own records against a quota. Returns false if
+    /// nothing was freed, and keeps `errno`.
+    static func makeRoom(reserve name: String, in folder: Int32) -> Bool {
+        let code = errno
+        guard code == ENOSPC || code == EDQUOT else { return false }
+        let reserve = openat(folder, name, O_RDWR | O_CLOEXEC | O_NOFOLLOW)
+        defer {
+            if reserve >= 0 { close(reserve) }
+            errno = code
+        }
         var status = stat()
-        guard fstat(file, &status) == 0, end <= status.st_size else { return false }
-        let ballast = openat(folder, name, O_RDWR | O_CLOEXEC | O_NOFOLLOW)
-        guard ballast >= 0 else { return false }
-        defer { close(ballast) }
-        return fstat(ballast, &status) == 0 && status.st_size > 0 && ftruncate(ballast, max(status.st_size - step, 0)) == 0
+        return fstat(reserve, &status) == 0 && status.st_size > 0 && ftruncate(reserve, max(status.st_size - step, 0)) == 0
     }
 }

@@ -15,7 +15,7 @@ package final class PosixDisk: Disk {
         case reader
     }
 
-    /// This file is the ballast too, since every version ignores its size.
+    /// This file holds the reserve too, since every version ignores its size.
     private static let lockName = "lock"
     private let path: String
     private let access: Access
@@ -51,7 +51,6 @@ package final class PosixDisk: Disk {
         }
         Self.closeToGroup(folder)
         CopyOnWrite.turnOff(in: folder)
-        _ = try? freeSpace()
     }
 
     deinit {
@@ -181,11 +180,9 @@ package final class PosixDisk: Disk {
                 while true {
                     let put = pwrite(file.rawValue, rest.baseAddress, rest.count, off_t(offset) + off_t(done))
                     if put < 0, errno == EINVAL, direct.giveUp(on: file.rawValue) { continue }
-                    guard put < 0, errno == ENOSPC else { return put }
-                    let end = off_t(offset) + off_t(bytes.count)
-                    if CopyOnWrite.makeRoom(for: file.rawValue, upTo: end, ballast: Self.lockName, in: folder) { continue }
-                    errno = ENOSPC
-                    return put
+                    guard put < 0, CopyOnWrite.overwrites(file.rawValue, upTo: off_t(offset) + off_t(bytes.count)),
+                        CopyOnWrite.makeRoom(reserve: Self.lockName, in: folder)
+                    else { return put }
                 }
             }
             guard put > 0 else { throw DiskError(.failed, "pwrite \(full(file)): nothing was written") }
@@ -207,13 +204,15 @@ package final class PosixDisk: Disk {
     }
 
     package func rename(_ name: String, to newName: String) throws(DiskError) {
-        try Self.callRetryingOnNoMemory("rename", full(name) + " to " + newName) { renameat(folder, name, folder, newName) }
+        try Self.callRetryingOnNoMemory("rename", full(name) + " to " + newName) {
+            makingRoom { renameat(folder, name, folder, newName) }
+        }
         for (file, known) in names where known == name { names[file] = newName }
     }
 
     package func remove(_ name: String) throws(DiskError) {
         guard access != .reader else { throw DiskError(.denied, "unlink \(full(name)): the folder is open only for reading") }
-        try Self.callRetryingOnNoMemory("unlink", full(name)) { unlinkat(folder, name, 0) }
+        try Self.callRetryingOnNoMemory("unlink", full(name)) { makingRoom { unlinkat(folder, name, 0) } }
     }
 
     package func syncFolder() throws(DiskError) {
@@ -225,31 +224,37 @@ package final class PosixDisk: Disk {
         try Self.repeatableCall("fstatvfs", path) { fstatvfs(folder, &status) }
         // ramfs and some network file systems report no size. Only a failed write then shows that they are full.
         guard status.f_blocks > 0 else { return 1 << 50 }
-        if lock >= 0 { CopyOnWrite.reserve(in: lock, status) }
         return UInt64(status.f_bavail) * UInt64(status.f_frsize)
+    }
+
+    package func heldSpace() throws(DiskError) -> UInt64 {
+        guard lock >= 0 else { return 0 }
+        var status = stat()
+        try Self.repeatableCall("fstat", full(Self.lockName)) { fstat(lock, &status) }
+        // A copy of the file may be sparse.
+        return UInt64(min(status.st_size, status.st_blocks * 512))
+    }
+
+    package func hold(_ bytes: UInt64) throws(DiskError) {
+        guard lock >= 0 else { return }
+        var status = stat()
+        try Self.repeatableCall("fstat", full(Self.lockName)) { fstat(lock, &status) }
+        let (size, wanted) = (status.st_size, off_t(bytes))
+        if size > wanted { try Self.call("ftruncate", full(Self.lockName)) { ftruncate(lock, wanted) } }
+        let start = status.st_blocks * 512 < size ? 0 : size
+        guard wanted > start, case let code = posix_fallocate(lock, start, wanted - start), code != 0 else { return }
+        throw Self.failure("fallocate", full(Self.lockName), code)
     }
 
     // MARK: Calls and their failures
 
+    private func makingRoom(_ call: () -> Int32) -> Int32 {
+        while call() < 0 { guard CopyOnWrite.makeRoom(reserve: Self.lockName, in: folder) else { return -1 } }
+        return 0
+    }
+
     private func full(_ name: String) -> String { path + "/" + name }
     private func full(_ file: FileID) -> String { full(names[file.rawValue] ?? "file \(file.rawValue)") }
-
-    private static func retrying<Value: SignedInteger>(_ body: () -> Value) -> Value {
-        while true {
-            let value = body()
-            if value >= 0 || errno != EINTR { return value }
-        }
-    }
-
-    @discardableResult
-    private static func call<Value: SignedInteger>(
-        _ name: String, _ file: @autoclosure () -> String, _ body: () -> Value
-    ) throws(DiskError) -> Value {
-        let value = retrying(body)
-        guard value < 0 else { return value }
-        let code = errno
-        throw failure(name, file(), code)
-    }
 
     /// For calls that return a new descriptor. Linux allocates the descriptor and its memory before it creates a file, so a call
     /// that fails for lack of them has changed nothing.
@@ -263,54 +268,6 @@ package final class PosixDisk: Disk {
     private static func release(_ descriptor: Int32) {
         _ = Glibc.close(descriptor)
         descriptors.subtract(1, ordering: .relaxed)
-    }
-
-    /// For calls that change nothing on the disk, so that they can be repeated if descriptors or memory ran out.
-    @discardableResult
-    private static func repeatableCall<Value: SignedInteger>(
-        _ name: String, _ file: @autoclosure () -> String, _ body: () -> Value
-    ) throws(DiskError) -> Value {
-        let value = retrying(body)
-        guard value < 0 else { return value }
-        let code = errno
-        throw failure(name, file(), code, changesNothing: true)
-    }
-
-    /// For reads, writes and renames. If the system has no memory for the call, it has changed nothing and is repeated here,
-    /// since the caller can't stop halfway. Never use this for a sync: a failed one may have dropped the data that it should have
-    /// written.
-    @discardableResult
-    private static func callRetryingOnNoMemory<Value: SignedInteger>(
-        _ name: String, _ file: @autoclosure () -> String, _ body: () -> Value
-    ) throws(DiskError) -> Value {
-        let value = whileScarce(body)
-        guard value < 0 else { return value }
-        let code = errno
-        throw failure(name, file(), code)
-    }
-
-    /// Repeats the call for up to 30 seconds while the system has no memory for it.
-    private static func whileScarce<Value: SignedInteger>(_ body: () -> Value) -> Value {
-        for _ in 0..<3000 {
-            let value = retrying(body)
-            guard value < 0, errno == ENOMEM || errno == EAGAIN else { return value }
-            usleep(10_000)
-        }
-        return retrying(body)
-    }
-
-    private static func failure(
-        _ call: String, _ file: String, _ code: Int32, changesNothing: Bool = false, in folder: String? = nil
-    ) -> DiskError {
-        let reason: DiskError.Reason =
-            switch code {
-            case EMFILE, ENFILE, ENOMEM, EAGAIN, EINTR: changesNothing ? .transient : .failed
-            case ENOENT: .notFound
-            case ENOSPC, EDQUOT: .noSpace
-            case EACCES, EPERM, EROFS: .denied
-            default: .failed
-            }
-        return DiskError(reason, "\(call) \(file): \(FileTrouble.text(code, at: file, ownFolder: folder))")
     }
 
     /// Up to 0.6.0, folders were created with mode 750, and their files keep the group's right to read when they are reused.

@@ -1,3 +1,5 @@
+import Consensus
+
 /// Positions that a journal lets go of. `Docs/Design/Archive.md` lists the reasons.
 package struct Discard: Sendable, Equatable {
     package enum Reason: Sendable {
@@ -7,10 +9,10 @@ package struct Discard: Sendable, Equatable {
         case plan
         /// They can't be written, and a majority has synced them.
         case replicated
-        /// The disk is short, and a node with room has synced them.
+        /// The disk is short, and nodes with room have synced them.
         case shortage
-        /// The disk is short, and no node with room would take them.
-        case lastResort
+        /// They don't fit, and the limits of the nodes with room have removed them there.
+        case retiredElsewhere
         /// The log is about to be replayed from there.
         case replay
         /// Before format 4, nodes know nothing of each other's files.
@@ -21,24 +23,12 @@ package struct Discard: Sendable, Equatable {
     package let reason: Reason
 }
 
-/// What a journal may discard if it can't keep everything, by reason.
-package struct DiscardOrder: Sendable {
-    let (replicated, shortage, lastResort): (RangeSet<UInt64>, RangeSet<UInt64>, RangeSet<UInt64>)
-    /// A last resort for unwritten blocks only.
-    let unwanted: RangeSet<UInt64>
-
-    package init(
-        replicated: RangeSet<UInt64>, shortage: RangeSet<UInt64>, lastResort: RangeSet<UInt64>, unwanted: RangeSet<UInt64>
-    ) {
-        self.replicated = replicated
-        self.shortage = shortage
-        self.lastResort = lastResort
-        self.unwanted = unwanted
-    }
-
-    /// Why a journal that is short of space may discard these positions; nil if it may not.
-    func reason(toGiveUp positions: RangeSet<UInt64>, isWritten: Bool) -> Discard.Reason? {
-        let rest = positions.subtracting(shortage)
-        return rest.isEmpty ? .shortage : rest.isSubset(of: isWritten ? lastResort : unwanted) ? .lastResort : nil
+extension DiscardOrder {
+    /// Why an unwritten block may go; nil if it may not.
+    func reason(toGiveUp positions: RangeSet<UInt64>, isFull: Bool) -> Discard.Reason? {
+        if positions.isSubset(of: onMajority) { return .replicated }
+        guard isFull else { return nil }
+        let rest = positions.subtracting(withRoom)
+        return rest.isEmpty ? .shortage : rest.isSubset(of: retired) ? .retiredElsewhere : nil
     }
 }

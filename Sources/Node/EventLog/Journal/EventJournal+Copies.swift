@@ -38,7 +38,7 @@ extension EventJournal {
         guard hole.lowerBound >= retired, !isShort, unwritten.all.isEmpty else {
             throw EventLogError(.noSpace, "the journal has no room for more")
         }
-        guard try freeSpace() >= neededSpace + 2 * options.reservedBytes else {
+        guard try room() >= copyingMargin else {
             space.isShort = true
             throw EventLogError(.noSpace, "the disk has no room for more")
         }

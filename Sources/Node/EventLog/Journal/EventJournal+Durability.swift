@@ -1,3 +1,5 @@
+package import Consensus
+
 /// Blocks that a journal can't write yet, in order. They can be read like the others.
 struct UnwrittenBlocks {
     private(set) var all: [(block: JournalBlock, entries: [JournalIndex.Entry])] = []
@@ -93,31 +95,21 @@ extension EventJournal {
 
     /// Writes what waits. If the disk can't take that, discards as little as it must of what the order allows.
     package func makeRoom(_ order: DiscardOrder) throws(EventLogError) {
+        disk.use = order.use
         writeUnwritten()
-        while isShort, case let free = try freeSpace(), unwritten.error?.code == .noSpace || free < neededSpace {
+        while isShort, case let room = try room(), unwritten.error?.code == .noSpace || room == 0 {
             if try !removeForeign() {
-                guard let (slot, reason) = firstExpendable(under: order) else { break }
-                try discard(slot, because: reason)
+                guard let slot = segments.firstIndex(where: { $0.held.isSubset(of: order.files) }) else { break }
+                try discard(slot, because: .shortage)
             }
             writeUnwritten()
         }
         let isFull = unwritten.error?.code == .noSpace
-        discardUnwritten { positions in
-            let positions = RangeSet(positions)
-            return positions.isSubset(of: order.replicated)
-                ? .replicated : isFull ? order.reason(toGiveUp: positions, isWritten: false) : nil
-        }
+        discardUnwritten { order.reason(toGiveUp: RangeSet($0), isFull: isFull) }
     }
 
-    /// The disk is so short that files must go.
-    package var needsRoom: Bool { isShort && !segments.isEmpty && (try? freeSpace() < neededSpace) == true }
-
-    private func firstExpendable(under order: DiscardOrder) -> (slot: Int, reason: Discard.Reason)? {
-        let expendable = segments.indices.compactMap { slot in
-            order.reason(toGiveUp: segments[slot].held, isWritten: true).map { (slot: slot, reason: $0) }
-        }
-        return expendable.first { $0.reason == .shortage } ?? expendable.first
-    }
+    /// The disk is so short that files should go, once the nodes with room have synced them.
+    package var needsRoom: Bool { isShort && disk.use == .archive && !segments.isEmpty && (try? room()) == 0 }
 
     /// `reason`: nil for the blocks that stay.
     func discardUnwritten(because reason: (Range<UInt64>) -> Discard.Reason?) {

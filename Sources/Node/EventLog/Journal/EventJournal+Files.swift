@@ -45,7 +45,6 @@ extension EventJournal {
             for slot in segments.indices.reversed() { if let note = try findEnd(slot, headers) { notes.append(note) } }
             findIndexes(names)
             for name in FileNames.journalDrafts(options.kind) where names.contains(name) { try? disk.remove(name) }
-            measureSnapshot()
             if isFull(at: newestTime ?? 0) { space.retired = segments[0].first }
         } catch {
             throw EventLogError(error)

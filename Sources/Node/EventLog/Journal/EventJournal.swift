@@ -1,3 +1,5 @@
+import Consensus
+
 /// One part of a node's archive: blocks that cover ranges of positions, in a few files. The oldest files are removed when there
 /// are too many.
 ///
@@ -20,7 +22,7 @@ package final class EventJournal {
     /// Files that are open at the same time, the last one included.
     private static let openFiles = 8
 
-    package let disk: any Disk
+    package let disk: DiskShare
     let cluster: UInt64
     package internal(set) var options: JournalOptions
     let reader: Reader
@@ -46,10 +48,10 @@ package final class EventJournal {
     private var trouble: (count: UInt64, last: String?) = (0, nil)
 
     package init(
-        on disk: any Disk, cluster: UInt64, options: JournalOptions, indexer: @escaping Indexer = { _ in [] },
-        newestTime: @escaping Clock = { _ in nil }
+        on disk: any Disk, cluster: UInt64, options: JournalOptions, reserve: DiskReserve? = nil,
+        indexer: @escaping Indexer = { _ in [] }, newestTime: @escaping Clock = { _ in nil }
     ) {
-        self.disk = disk
+        self.disk = DiskShare(of: disk, reserve, for: .archive)
         self.cluster = cluster
         self.options = options
         reader = Reader(entries: indexer, newestTime: newestTime)
@@ -84,8 +86,8 @@ package final class EventJournal {
     package func append(_ block: JournalBlock, entries: [JournalIndex.Entry] = []) throws(EventLogError) {
         if block.first < next { try cut(at: block.first) }
         if block.first > next || segments.last?.canIndex(upTo: block.end) == false { needsNewSegment = true }
-        try leaveSpace()
         let bytes = block.stored(cluster: cluster, checksum: checksum)
+        try leaveSpace(after: UInt64(bytes.count) + pageBytes)
         if isFull(for: UInt64(bytes.count), at: block.time) { try beginSegment(with: block) }
         let (last, offset) = (segments.count - 1, nextOffset)
         do throws(DiskError) {
@@ -145,7 +147,6 @@ package final class EventJournal {
         if segments.count > 1 { saveIndex(segments.count - 2) }
         needsNewSegment = false
         try removeOld(at: block.time)
-        measureSnapshot()
     }
 
     /// The header of a new file. It names the file that ends where it begins, which saves the next process from walking that.

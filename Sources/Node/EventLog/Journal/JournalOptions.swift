@@ -18,17 +18,14 @@ package struct JournalOptions: Sendable, Equatable {
     package var defaultBytes: UInt64?
     /// How long events are kept, in milliseconds of log time.
     package var maxAge: UInt64
-    /// Free space that the journal leaves to the log, in bytes. Room for the next snapshots is left in addition.
-    package var freeBytes: UInt64
     package var kind = Kind.events
     package var maxSegmentBytes: UInt64 = 64 << 20
     /// Before format 4, this much may wait in memory while descriptors are short.
     package var maxUnwrittenBytes = 0
 
-    package init(maxBytes: UInt64 = 1 << 30, maxAge: UInt64 = 30 * 86_400_000, freeBytes: UInt64 = 0) {
+    package init(maxBytes: UInt64 = 1 << 30, maxAge: UInt64 = 30 * 86_400_000) {
         self.maxBytes = maxBytes
         self.maxAge = maxAge
-        self.freeBytes = freeBytes
     }
 
     /// A file ends at this size. The oldest file is removed as a whole, which is at most a sixteenth of the journal.

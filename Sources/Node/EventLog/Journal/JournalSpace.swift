@@ -2,10 +2,6 @@ import Consensus
 
 /// What a journal has given up for its limits and for the disk.
 struct JournalSpace {
-    /// It has the size of the newest snapshot when the journal was opened or its last file begun.
-    var budget = DiskBudget()
-    /// The log that snapshots are about to release.
-    var releasableBytes: UInt64 = 0
     /// Its limits of size and age have removed the positions before this one.
     var retired: UInt64 = 0
     /// The disk has no room for more files.
@@ -60,10 +56,12 @@ extension EventJournal {
         try recheckSpace()
     }
 
-    /// The margin keeps a node from copying what it would have to give up again.
     private func recheckSpace() throws(EventLogError) {
-        if space.isShort { space.isShort = try freeSpace() < neededSpace + 4 * options.reservedBytes }
+        if space.isShort { space.isShort = try room() < 2 * copyingMargin }
     }
+
+    /// Keeps a node from copying what it would have to give up again.
+    var copyingMargin: UInt64 { min(2 * options.reservedBytes, max(disk.reserve.budget.segmentBytes / 2, 2 * pageBytes)) }
 
     /// Removes the positions from this one on.
     package func cut(at position: UInt64) throws(EventLogError) {
@@ -95,43 +93,24 @@ extension EventJournal {
         space.retired = max(space.retired, end)
     }
 
-    var neededSpace: UInt64 { space.budget.forArchive(margin: options.freeBytes, releasable: space.releasableBytes) }
-
-    /// Leaves more room than the log asks for, so that the journal runs short first. See `EventLog.wantsSpare`.
-    package func leaveRoom(forDeferred bytes: UInt64, atMost limit: UInt64, releasable: UInt64 = 0) {
-        space.budget.deferredBytes = bytes
-        space.budget.limit = limit
-        space.releasableBytes = releasable
-    }
-
-    /// Throws `noSpace` while the disk is short of space. Before format 4 it first removes all files but the last, the oldest
-    /// first; from then on that takes an order.
-    func leaveSpace() throws(EventLogError) {
-        try recheckSpace()
-        while case let free = try freeSpace(), free < neededSpace {
-            space.isShort = true
+    /// Throws `noSpace` unless the disk has room for so many bytes. Before format 4 it first removes all files but the last, the
+    /// oldest first; from then on that takes an order.
+    func leaveSpace(after bytes: UInt64) throws(EventLogError) {
+        guard try room() < bytes else { return try recheckSpace() }
+        space.isShort = true
+        while try room(for: disk.use) < bytes {
             if try removeForeign() { continue }
-            guard !isReplicated, segments.count > 1 else {
-                throw EventLogError(.noSpace, "the disk has only \(free) bytes left, which are reserved for the log")
-            }
+            guard !isReplicated, segments.count > 1 else { throw EventLogError(.noSpace, "the rest of the disk is reserved") }
             try discard(0, because: .unreplicated)
         }
     }
 
-    func freeSpace() throws(EventLogError) -> UInt64 {
+    func room(for use: DiskBudget.Use = .archive) throws(EventLogError) -> UInt64 {
         do {
-            return try disk.freeSpace()
+            return try disk.reserve.room(for: use)
         } catch {
             throw EventLogError(error)
         }
-    }
-
-    func measureSnapshot() { space.budget.newestBytes = newestSnapshotBytes() ?? space.budget.newestBytes }
-
-    private func newestSnapshotBytes() -> UInt64? {
-        guard let names = try? disk.list() else { return nil }
-        guard let newest = names.compactMap(FileNames.snapshotIndex).max() else { return 0 }
-        return size(of: FileNames.snapshot(newest))
     }
 
     func size(of name: String) -> UInt64? {

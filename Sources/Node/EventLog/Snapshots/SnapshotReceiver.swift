@@ -84,5 +84,11 @@ package final class SnapshotReceiver {
         return made
     }
 
+    /// Frees the space of the chunks so far.
+    package func discard() {
+        close()
+        try? disk.remove(name)
+    }
+
     package func close() { disk.close(file) }
 }

@@ -134,7 +134,7 @@ package enum ClusterMetrics {
         .archive("under_replicated_positions", "Event positions that fewer than a majority of the voters have.") {
             $0.details?.underReplicated ?? 0
         },
-        .archive("short_of_space", "1 while the node drops its oldest files for lack of space, 2 while the cluster loses them.") {
+        .archive("short_of_space", "1 while the node has no room to spare for the archive, 2 while no reachable node has.") {
             $0.isClusterShort ? 2 : $0.isShort ? 1 : 0
         },
         .archive("backlogged", "1 while the node's disk is behind with the archive, or fails to store it.") {

@@ -7,7 +7,9 @@ extension ClusterConfiguration {
         var (options, status) = (finishedOptions, statvfs())
         guard let least = options?.defaultBytes, statvfs(folder, &status) == 0 else { return options }
         let (total, isHuge) = UInt64(status.f_blocks).multipliedReportingOverflow(by: UInt64(status.f_frsize))
-        options?.defaultBytes = isHuge ? Journal.mostBytes : min(max(least, total / 10), Journal.mostBytes)
+        // In whole gibibytes, so that disks of about one size keep the same jobs.
+        let tenth = ((total / 10 + (1 << 30) - 1) >> 30) << 30
+        options?.defaultBytes = isHuge ? Journal.mostBytes : min(max(least, tenth), Journal.mostBytes)
         return options
     }
 }

@@ -121,18 +121,17 @@ package struct ClusterConfiguration: Sendable, Equatable {
         ClusterSecret(try secret?.read() ?? Self.developmentSecret, cluster: cluster)
     }
 
-    /// Nil if the node is to keep no event journal. The log needs space for its next segments.
+    /// Nil if the node is to keep no event journal.
     package var journalOptions: JournalOptions? {
         guard journal.bytes > 0 else { return nil }
-        var options = JournalOptions(maxBytes: journal.bytes, maxAge: journal.days * 86_400_000, freeBytes: 4 * segmentBytes)
+        var options = JournalOptions(maxBytes: journal.bytes, maxAge: journal.days * 86_400_000)
         if journal.hasDefaultBytes { (options.maxBytes, options.defaultBytes) = (Journal.mostBytes, journal.bytes) }
         return options
     }
 
-    /// Nil if the node is to store no finished jobs. On a full disk they give way before the events do.
+    /// Nil if the node is to store no finished jobs.
     package var finishedOptions: JournalOptions? {
         guard var options = journalOptions, journal.finishedBytes > 0 else { return nil }
-        options.freeBytes *= 2
         if !journal.hasDefaultFinishedBytes { (options.maxBytes, options.defaultBytes) = (journal.finishedBytes, nil) }
         return options
     }
@@ -151,7 +150,8 @@ package struct ClusterConfiguration: Sendable, Equatable {
         settings.details.limit = room.backlogBytes ?? 0
         // Programs may rely on the refusal that such a file gave before format 6.
         settings.details.countAsMemory = room.memoryBytes != nil && room.backlogBytes == nil
-        settings.details.freeBytes += finishedOptions?.freeBytes ?? 0
+        settings.disk.segmentBytes = segmentBytes
+        settings.details.fileBytes = min(settings.details.fileBytes, Int(settings.disk.detailsFileBytes))
         // A state larger than the machine's memory can't be loaded.
         settings.loadableBytes = machine.map { max($0, settings.replica.memoryBytes) } ?? .max
         settings.sessionKey = SessionHash.key

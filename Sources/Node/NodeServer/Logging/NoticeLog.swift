@@ -56,13 +56,9 @@ struct NoticeLog {
         case .headroom(let headroom): write(headroom)
         case .archive(let part, let change): write(change, [LogKey.archivePart: "\(part.name)"])
         case .details(let change): write(change)
-        case .snapshotBeforeArchive(let index, false):
+        case .snapshotSkipped(let index):
             logger.warning(
                 "skipped a snapshot: the archive is not synced, so the log is kept", metadata: [LogKey.snapshot: "\(index)"])
-        case .snapshotBeforeArchive(let index, true):
-            logger.error(
-                "taking a snapshot although the archive is not synced: the log is short of space",
-                metadata: [LogKey.snapshot: "\(index)"])
         case .readOnly(true, let headroom):
             logger.warning(
                 "refusing posts: the cluster's disks are low on space", metadata: [LogKey.headroom: "\(headroom.description)"])
@@ -113,9 +109,9 @@ struct NoticeLog {
         case .missing(0): logger.info("this node's archive is complete", metadata: part)
         case .missing(let count): logger.info("copying a part of the archive from peers", metadata: counting(count))
         case .ownShortage:
-            logger.warning("the disk is nearly full: dropping the oldest part of this node's archive", metadata: part)
+            logger.warning("the disk is nearly full: it has no room to spare for the archive", metadata: part)
         case .clusterShortage:
-            logger.error("most disks are nearly full: the cluster is dropping the oldest part of its archive", metadata: part)
+            logger.warning("all reachable disks are nearly full: posts will be refused to keep the archive", metadata: part)
         case .backlog(true): logger.warning("the disk is behind with the archive", metadata: part)
         case .backlog(false): logger.info("the disk has caught up with the archive", metadata: part)
         case .holdsBackWrites(true):

@@ -72,8 +72,6 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
     func start(observer: (any EventObserver)? = nil) {
         loop.preconditionInEventLoop()
         if let observer { turns.observe(with: observer) }
-        // Until it is told, the archive judges by the newest snapshot, which may be far larger than the state.
-        storage.leave(turns.engine.snapshotRoom)
         ticks.timer = try? loop.scheduleCallback(in: .milliseconds(1), handler: self)
     }
 
@@ -85,10 +83,10 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
 
     private func tick() {
         receive(.tick)
+        storage.follow(turns.engine.diskBudget, expectsGrowth: turns.engine.expectsGrowth)
         ticks.count += 1
         let count = ticks.count
         if count % 20 == 0 {
-            storage.leave(turns.engine.snapshotRoom)
             storage.disk.addChecks()
             storage.journal?.flush()
             storage.tendBackups()
@@ -325,7 +323,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
                 }
                 NoticeLog(logger: logger).write(notice)
             case .persist, .load, .answer, .takeSnapshot, .computeDigest, .journal, .openSnapshot, .storeChunk, .finishSnapshot,
-                .repair, .combine, .release, .eraseLog, .lendSpare, .meet, .backup, .raiseFolder, .details:
+                .repair, .combine, .release, .eraseLog, .meet, .backup, .raiseFolder, .details:
                 storage.carryOut(effect)
             case .send, .transfer, .halt: break
             }

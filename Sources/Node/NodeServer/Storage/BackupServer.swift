@@ -34,7 +34,7 @@ final class BackupServer: @unchecked Sendable {
     private let queue = DispatchQueue(label: "jobboard.backup", qos: .utility)
     private let folder: String
     let version: String
-    private let reserveBytes: UInt64
+    private let reserve: DiskReserve
     private let details: SharedCatalog
     let borrower: DetailsBorrower
     private let logger: Logger
@@ -45,15 +45,15 @@ final class BackupServer: @unchecked Sendable {
     /// See `NodeStatus.lastBackup`.
     private(set) var lastStored: UInt64
 
-    /// `reserveBytes`: with less free space, backups don't hold the log. `ask` is called on any thread.
+    /// `ask` is called on any thread.
     init(
-        loop: any EventLoop, folder: String, version: String, reserveBytes: UInt64, details: SharedCatalog, logger: Logger,
+        loop: any EventLoop, folder: String, version: String, reserve: DiskReserve, details: SharedCatalog, logger: Logger,
         ask: @escaping @Sendable (EngineInput) -> Void, reply: @escaping @Sendable (ClientReference, Response) -> Void
     ) {
         self.loop = loop
         self.folder = folder
         self.version = version
-        self.reserveBytes = reserveBytes
+        self.reserve = reserve
         (self.details, self.logger, self.reply) = (details, logger, reply)
         borrower = DetailsBorrower(ask: ask)
         lastStored = (try? PosixDisk(path: folder, access: .reader)).map { LastBackup.read(on: $0) } ?? 0
@@ -143,9 +143,7 @@ final class BackupServer: @unchecked Sendable {
         guard let files = backups[id]?.files else { return }
         queue.async { [self] in
             let piece = Result { try produce(files) }.mapError { JobboardError(.internal, "can't read the data folder: \($0)") }
-            let bytes = files.open.map { $0.source.header.fileBytes - $0.source.detailsBytes } ?? 0
-            let needed = DiskBudget.forBackup(of: bytes, margin: reserveBytes)
-            let hasSpace = ((try? files.open?.disk.freeSpace()) ?? 0) >= needed
+            let hasSpace = (try? reserve.room(for: .archive)) ?? 0 > 0
             isStopped.withLock { isStopped in
                 if !isStopped { loop.execute { self.produced(piece, id, hasSpace: hasSpace) } }
             }

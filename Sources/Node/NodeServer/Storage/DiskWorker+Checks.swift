@@ -53,7 +53,7 @@ extension DiskWorker {
             if scrubbed.isRoundDone { repairs.scrubRounds += 1 }
             reportMissing()
         }
-        if spares.isCheckDue(now: now) { checkFreeSpace() }
+        if spares.isCheckDue(now: now) || log.headroom != .ample { checkFreeSpace() }
         if writes.lastAt > 0, isIdle { try log.markDurable() }
         try growOlder()
         if log.isErasing { try erase() }
@@ -61,8 +61,7 @@ extension DiskWorker {
         report.rawBytes = log.counters.rawBytes
         report.storedBytes = log.counters.storedBytes
         report.diskBytes = log.counters.diskBytes
-        report.freeBytes = log.freeBytes
-        report.spareBytes = log.removableSpareBytes
+        report.spaceBytes = log.spaceBytes
         report.syncs = log.counters.syncs
         report.repair = repairs
         report.repair.missingBlocks = UInt64(log.missing?.indexes.count ?? 0)
@@ -94,7 +93,7 @@ extension DiskWorker {
     /// segment itself and reports the error.
     func checkFreeSpace() {
         spares.checked(now: now)
-        if !spares.isBusy, log.wantsSpare(deferred: spares.deferredBytes) { spares.start { self.add([.spareEnded($0)]) } }
+        if !spares.isBusy, log.wantsSpare() { spares.start { self.add([.spareEnded($0)]) } }
         reportHeadroom()
     }
 }

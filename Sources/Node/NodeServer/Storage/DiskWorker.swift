@@ -34,10 +34,8 @@ final class DiskWorker: @unchecked Sendable {
         case erase
         /// The preparation of a spare segment has ended. If it failed: the reason.
         case spareEnded(DiskError.Reason?)
-        /// See `EventLog.lendSpare`.
-        case lendSpare(Bool)
-        /// See `EventLog.wantsSpare`.
-        case leaveRoom(forDeferred: UInt64)
+        /// The state's sizes have changed.
+        case budget(DiskBudget)
         /// See `EventLog.expectsGrowth`.
         case expectGrowth(Bool)
         /// Durably note the last opening of a peer's data folder that this node has seen.
@@ -186,16 +184,16 @@ final class DiskWorker: @unchecked Sendable {
         case .release(let index):
             try log.release(through: index)
             listener.report(.released(log.base.index))
+            checkFreeSpace()
             reportMissing()
         case .erase: if !log.isErasing { try erase() }
         case .spareEnded(let failure):
             spares.ended()
             try log.spareEnded(failure)
             checkFreeSpace()
-        case .lendSpare(let isLent):
-            log.lendSpare(isLent)
+        case .budget(let budget):
+            log.reserve.budget = budget
             checkFreeSpace()
-        case .leaveRoom(let bytes): spares.deferredBytes = bytes
         case .expectGrowth(let isExpected): log.expectsGrowth = isExpected
         case .meet(let peer, let opening):
             try log.meet(peer.rawValue, opening)

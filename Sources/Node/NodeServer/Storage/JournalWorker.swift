@@ -84,8 +84,6 @@ final class JournalWorker: @unchecked Sendable {
         }
     }
 
-    func leave(_ room: SnapshotRoom) { queue.async { [self] in service.leave(room) } }
-
     var readings: [BudgetReading] { size.withLockedValue { [$0.events, $0.finished] } }
 
     var shortParts: [ArchivePart] { short.withLockedValue { $0 } }

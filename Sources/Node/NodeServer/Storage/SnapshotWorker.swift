@@ -13,7 +13,7 @@ import WireFormat
 /// Writes, serves and receives a node's snapshots, apart from the log's thread. Writing has a queue of its own, so that a long
 /// write does not delay the answers to peers.
 ///
-/// `@unchecked`: `writer` is used on the queue `writing` only, and `server` on `serving`.
+/// `@unchecked`: `writer` and `hasWriteFailed` are used on the queue `writing` only, `server` and `hasFetchFailed` on `serving`.
 final class SnapshotWorker: @unchecked Sendable {
     /// Bytes that are scrubbed each second. At this rate 20 GiB take a day.
     private static let scrubBytes: UInt64 = 256 << 10
@@ -24,17 +24,21 @@ final class SnapshotWorker: @unchecked Sendable {
     private let scrubbing = PeriodicWork()
     private let writer: SnapshotService
     private let server: SnapshotService
+    /// A failure is logged only once, since a full disk repeats it.
+    private var hasWriteFailed = false
+    private var hasFetchFailed = false
     private let logger: Logger
     private let report: @Sendable (EngineInput) -> Void
     private let send: @Sendable (NodeID, Transfer) -> Void
 
     /// `report` and `send` are called on the queues.
     init(
-        folder: String, settings: EngineSettings, logger: Logger, report: @escaping @Sendable (EngineInput) -> Void,
+        folder: String, settings: EngineSettings, reserve: DiskReserve? = nil, logger: Logger,
+        report: @escaping @Sendable (EngineInput) -> Void,
         send: @escaping @Sendable (NodeID, Transfer) -> Void
     ) throws(DiskError) {
-        writer = SnapshotService(on: try PosixDisk(path: folder, access: .helper), settings: settings)
-        server = SnapshotService(on: try PosixDisk(path: folder, access: .helper), settings: settings)
+        writer = SnapshotService(on: try PosixDisk(path: folder, access: .helper), settings: settings, reserve: reserve)
+        server = SnapshotService(on: try PosixDisk(path: folder, access: .helper), settings: settings, reserve: reserve)
         self.logger = logger
         self.report = report
         self.send = send
@@ -71,6 +75,7 @@ final class SnapshotWorker: @unchecked Sendable {
             defer { unwritten.subtract(1, ordering: .relaxed) }
             do {
                 let taken = try writer.write(state, upTo: last)
+                hasWriteFailed = false
                 report(taken)
                 // The engine says why there is none.
                 guard case .snapshotTaken = taken else { return }
@@ -78,7 +83,8 @@ final class SnapshotWorker: @unchecked Sendable {
                 logger.info(
                     "snapshot taken", metadata: [LogKey.snapshot: "\(last.index)", LogKey.milliseconds: "\(milliseconds)"])
             } catch {
-                logger.error("can't write a snapshot", metadata: [LogKey.reason: "\(error)"])
+                if !hasWriteFailed { logger.error("can't write a snapshot", metadata: [LogKey.reason: "\(error)"]) }
+                hasWriteFailed = true
                 report(.snapshotTaken(nil, storedBytes: 0))
             }
         }
@@ -137,11 +143,13 @@ final class SnapshotWorker: @unchecked Sendable {
     private func receive(_ snapshot: SnapshotReference, _ work: @escaping @Sendable (SnapshotService) throws -> EngineInput) {
         serving.async { [self] in
             do {
-                report(try work(server))
+                let input = try work(server)
+                if case .snapshotReady = input { hasFetchFailed = false }
+                report(input)
             } catch {
-                logger.error(
-                    "can't fetch a snapshot",
-                    metadata: [LogKey.snapshot: "\(snapshot.index)", LogKey.reason: "\(error)"])
+                let metadata: Logger.Metadata = [LogKey.snapshot: "\(snapshot.index)", LogKey.reason: "\(error)"]
+                if !hasFetchFailed { logger.error("can't fetch a snapshot", metadata: metadata) }
+                hasFetchFailed = (error as? EventLogError)?.code == .noSpace
                 report(.snapshotFailed(snapshot))
             }
         }

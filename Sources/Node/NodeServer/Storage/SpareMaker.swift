@@ -7,8 +7,6 @@ struct SpareMaker {
     private let folder: String
     private let options: EventLogOptions
     private(set) var isBusy = false
-    /// See `EventLog.wantsSpare`.
-    var deferredBytes: UInt64 = 0
     /// When the free space is checked next, in nanoseconds.
     private var nextCheckAt: UInt64 = 0
 
@@ -19,7 +17,6 @@ struct SpareMaker {
 
     func isCheckDue(now: UInt64) -> Bool { now >= nextCheckAt }
 
-    /// Repeating the check at once on a full disk would only keep the disk busy.
     mutating func checked(now: UInt64) { nextCheckAt = now + 1_000_000_000 }
 
     /// Makes one spare. `done` is called on the queue, with the reason if that failed.

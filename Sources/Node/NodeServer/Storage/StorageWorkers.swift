@@ -23,8 +23,8 @@ struct StorageWorkers {
     /// Work for the log's thread that is handed over together, since a write costs one sync however many there are.
     private var work: [DiskWorker.Work] = []
     private let combinedCandidates: Int
-    /// What the log and the journal were told last.
-    private var room: SnapshotRoom?
+    /// What the log was told last.
+    private var told: (budget: DiskBudget?, expectsGrowth: Bool) = (nil, false)
     private var memory = MemoryReturn()
 
     init(
@@ -73,12 +73,11 @@ struct StorageWorkers {
         case .combine(let block, let copies):
             work.append(.combine(block, copies, candidates: combinedCandidates))
         case .release(let index):
-            releasable = backups.holdsLog ? index : nil
+            releasable = backups.holdsLog ? max(index, releasable ?? 0) : nil
             if releasable == nil { work.append(.release(through: index)) }
             // A backup keeps its snapshot open, so that can go.
             snapshots.removeOlder(than: index)
         case .eraseLog: work.append(.erase)
-        case .lendSpare(let isLent): work.append(.lendSpare(isLent))
         case .backup(let client, let step, let stored): backups.take(step, from: client, stored: stored)
         case .meet(let peer, let opening): work.append(.meetGrown(peer, opening))
         case .reply, .send, .transfer, .notice, .halt: fatalError("\(effect) does not concern the data folder")
@@ -91,12 +90,11 @@ struct StorageWorkers {
         if releasable != nil, !backups.holdsLog, let index = releasable.take() { disk.add([.release(through: index)]) }
     }
 
-    /// Keeps room on the disk for the next snapshots.
-    mutating func leave(_ new: SnapshotRoom) {
-        let old = exchange(&room, with: new)
-        if old?.deferredBytes != new.deferredBytes { disk.add([.leaveRoom(forDeferred: new.deferredBytes)]) }
-        if old?.hasLargeDetails != new.hasLargeDetails { disk.add([.expectGrowth(new.hasLargeDetails)]) }
-        if old != new { journal?.leave(new) }
+    /// To be called on each tick, since posts are refused only once the disk has failed to hold the room for them.
+    mutating func follow(_ budget: DiskBudget, expectsGrowth: Bool) {
+        if told.budget != budget { disk.add([.budget(budget)]) }
+        if told.expectsGrowth != expectsGrowth { disk.add([.expectGrowth(expectsGrowth)]) }
+        told = (budget, expectsGrowth)
     }
 
     /// To be called once a second.

@@ -24,11 +24,11 @@ package final class FinishedStore {
     let notes: [String]
 
     /// Throws `transient` if descriptors or memory are short.
-    init(on disk: any Disk, cluster: UInt64, options: JournalOptions) throws(EventLogError) {
+    init(on disk: any Disk, cluster: UInt64, options: JournalOptions, reserve: DiskReserve? = nil) throws(EventLogError) {
         var options = options
         options.kind = .finished
         files = EventJournal(
-            on: disk, cluster: cluster, options: options,
+            on: disk, cluster: cluster, options: options, reserve: reserve,
             indexer: { $0.finishedJobs.map(Self.entries) },
             newestTime: { $0.finishedJobs.map { UInt64(clamping: $0.last?.job.lastModified.milliseconds ?? 0) } })
         notes = try files.openOrReport()

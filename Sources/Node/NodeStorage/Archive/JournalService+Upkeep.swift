@@ -1,6 +1,7 @@
 package import BoardRules
 package import EventLog
-package import NodeEngine
+import NodeEngine
+import Primitives
 
 /// Keeps a node's files in line with the cluster's archive. See `Docs/Design/Archive.md`.
 extension JournalService {
@@ -14,14 +15,8 @@ extension JournalService {
     /// In bytes; 0 if the node doesn't store the part.
     package func limit(of part: ArchivePart) -> UInt64 { files(of: part)?.limit ?? 0 }
 
-    /// The node drops its oldest files of this part because the disk is nearly full.
+    /// The disk has no room to spare for this part.
     package func isShort(_ part: ArchivePart) -> Bool { files(of: part)?.isShort ?? false }
-
-    package func leave(_ room: SnapshotRoom) {
-        for part in ArchivePart.allCases {
-            files(of: part)?.leaveRoom(forDeferred: room.deferredBytes, atMost: room.limit, releasable: room.releasableBytes)
-        }
-    }
 
     /// Does at most one long piece of work for each part, since reads wait meanwhile.
     func tend(_ orders: ArchiveOrders) -> JournalReport {
@@ -30,12 +25,12 @@ extension JournalService {
         // Finished jobs give way before events do.
         for part in ArchivePart.allCases.reversed() {
             guard let files = files(of: part) else { continue }
-            files.inheritLimit(orders.inheritedBytes[part])
+            files.inheritLimit(orders.inheritedBytes[part], mayGoBack: orders.mayGoBack)
             files.retryDamaged()
             do throws(EventLogError) {
                 if try tend(files, of: part, orders) { progress.hasMore = true }
             } catch {
-                if error.code != .transient { files.failed(error) }
+                if error.code != .transient, error.code != .noSpace { files.failed(error) }
             }
             (holdings[part].held, holdings[part].synced) = (held(part), files.synced)
             (holdings[part].retired, holdings[part].isShort) = (files.retired, files.isShort)
@@ -56,18 +51,21 @@ extension JournalService {
     private func tend(_ files: EventJournal, of part: ArchivePart, _ orders: ArchiveOrders) throws(EventLogError) -> Bool {
         if part == .finished, orders.erasure?.startsOver == true { try finished?.erasure.sweepAgain(from: 0) }
         try files.trim(before: orders.firsts[part], at: orders.time, lastEvent: orders.lastEvent)
-        let safe = orders.expendable[part]
-        try files.makeRoom(
-            DiscardOrder(
-                replicated: safe.onMajority, shortage: safe.withRoom, lastResort: safe.lastResort, unwanted: safe.retired))
+        try files.makeRoom(orders.expendable[part])
         if !orders.isFetching { try files.endFilling() }
-        if try files.rewriteUnsynced() { return true }
-        // Erasing waits for a file that is being filled, or it would count as done without that file.
-        if part == .finished, !files.isFilling, try finished?.erase(beginningWith: orders.erasure) == true { return true }
-        if part == .events, !files.isFilling, try eraseEvents(orders) { return true }
+        let hasRewritten = try files.disk.using(.freeing) { () throws(EventLogError) in try rewrite(files, of: part, orders) }
+        if hasRewritten { return true }
         if try files.makeMissingIndex() { return true }
         try files.scrub(blocks: Self.scrubbedBlocks)
         return false
+    }
+
+    /// Replaces at most one file. Returns true if more should follow.
+    private func rewrite(_ files: EventJournal, of part: ArchivePart, _ orders: ArchiveOrders) throws(EventLogError) -> Bool {
+        if try files.rewriteUnsynced() { return true }
+        // Erasing waits for a file that is being filled, or it would count as done without that file.
+        guard !files.isFilling else { return false }
+        return try part == .events ? eraseEvents(orders) : finished?.erase(beginningWith: orders.erasure) == true
     }
 
     func copy(_ positions: Range<UInt64>, of part: ArchivePart) throws(EventLogError) -> JournalAnswer {

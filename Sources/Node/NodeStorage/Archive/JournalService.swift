@@ -23,14 +23,17 @@ package final class JournalService: EventRecorder {
 
     /// Opens the journal in a data folder. Throws `transient` if descriptors or memory are short.
     package convenience init(
-        on disk: any Disk, cluster: String, options: JournalOptions, finished: JournalOptions? = nil, budgets: Budgets = Budgets()
+        on disk: any Disk, cluster: String, options: JournalOptions, finished: JournalOptions? = nil,
+        reserve: DiskReserve? = nil, budgets: Budgets = Budgets()
     ) throws(EventLogError) {
-        try self.init(on: disk, tag: BlockCodec.clusterTag(cluster), options: options, finished: finished, budgets: budgets)
+        let tag = BlockCodec.clusterTag(cluster)
+        try self.init(on: disk, tag: tag, options: options, finished: finished, reserve: reserve, budgets: budgets)
     }
 
     /// `tag`: the number that identifies the cluster in blocks.
     init(
-        on disk: any Disk, tag: UInt64, options: JournalOptions, finished: JournalOptions?, budgets: Budgets = Budgets()
+        on disk: any Disk, tag: UInt64, options: JournalOptions, finished: JournalOptions?, reserve: DiskReserve? = nil,
+        budgets: Budgets = Budgets()
     ) throws(EventLogError) {
         func limited(_ options: JournalOptions) -> JournalOptions {
             var options = options
@@ -38,10 +41,10 @@ package final class JournalService: EventRecorder {
             return options
         }
         self.finished = try finished.map { options throws(EventLogError) in
-            try FinishedStore(on: disk, cluster: tag, options: limited(options))
+            try FinishedStore(on: disk, cluster: tag, options: limited(options), reserve: reserve)
         }
         journal = EventJournal(
-            on: disk, cluster: tag, options: limited(options),
+            on: disk, cluster: tag, options: limited(options), reserve: reserve,
             indexer: { $0.events.map { Self.entries(for: EventPage($0)) } },
             newestTime: { $0.events?.last.map { UInt64(clamping: $0.time.milliseconds) } })
         erasure = try EventErasure(on: disk)

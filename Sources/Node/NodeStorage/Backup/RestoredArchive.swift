@@ -41,9 +41,6 @@ package struct RestoredArchive {
     package init(
         on disk: any Disk, cluster: String, options: JournalOptions, finished: JournalOptions?, now: UInt64 = 0
     ) throws(EventLogError) {
-        var (options, finished) = (options, finished)
-        options.freeBytes = 0
-        finished?.freeBytes = 0
         (service, self.disk) = (try JournalService(on: disk, cluster: cluster, options: options, finished: finished), disk)
         self.now = now
         service?.beginArchive()

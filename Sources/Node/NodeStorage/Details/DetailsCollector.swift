@@ -41,7 +41,7 @@ struct DetailsCollector {
             return try erase(with: writer, &progress)
         }
         let files = writer.catalog.files.filter { !orders.isLacking || !damaged.contains($0.number) }
-        let next = nextToRewrite(of: files, damaged: damaged, isDiskShort: orders.isDiskShort)
+        let next = nextToRewrite(of: files, damaged: damaged, orders)
         guard !next.isEmpty else { return }
         try writer.evacuate(next)
         progress.hasMore = true
@@ -83,14 +83,15 @@ struct DetailsCollector {
         progress.hasMore = true
     }
 
-    private func nextToRewrite(of files: [DetailsCatalog.File], damaged: Set<UInt32>, isDiskShort: Bool) -> [UInt32] {
+    private func nextToRewrite(of files: [DetailsCatalog.File], damaged: Set<UInt32>, _ orders: DetailsOrders) -> [UInt32] {
         let empty = files.filter { $0.recordBytes == 0 }
         guard empty.isEmpty else { return empty.map(\.number) }
         if let file = files.first(where: { damaged.contains($0.number) }) { return [file.number] }
         let (bytes, live) = files.reduce((0, 0) as (UInt64, UInt64)) { ($0.0 + $1.bytes, $0.1 + $1.recordBytes) }
         let emptiest = files.filter(\.hasSurplus).min { $0.recordBytes * $1.bytes < $1.recordBytes * $0.bytes }
         if let emptiest,
-            bytes > live + live / 2 + settings.slackBytes || isDiskShort && 4 * emptiest.recordBytes < 3 * emptiest.bytes
+            bytes > live + live / 2 + settings.slackBytes || orders.isDiskShort && 4 * emptiest.recordBytes < 3 * emptiest.bytes
+                || orders.isOnReserve && orders.isNeeded
         {
             return [emptiest.number]
         }

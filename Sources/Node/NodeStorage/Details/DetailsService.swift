@@ -19,9 +19,9 @@ package final class DetailsService: DetailsRecorder {
     /// The open file has second copies, and nothing was stored since the last round of upkeep.
     private var (hasOpenCopies, isIdle) = (false, false)
 
-    package init(on disk: any Disk, settings: EngineSettings) throws(EventLogError) {
+    package init(on disk: any Disk, settings: EngineSettings, reserve: DiskReserve? = nil) throws(EventLogError) {
         let cluster = BlockCodec.clusterTag(settings.cluster)
-        writer = try DetailsWriter(on: disk, cluster: cluster, settings.details)
+        writer = try DetailsWriter(on: disk, cluster: cluster, settings.details, reserve: reserve)
         collector = DetailsCollector(on: disk, cluster: cluster, settings)
         scrubber = DetailsScrubber(on: disk, cluster: cluster, settings.details)
     }
@@ -32,7 +32,16 @@ package final class DetailsService: DetailsRecorder {
         var (new, answer): ([LargeDetails], DetailsReport?) = ([], nil)
         switch work {
         case .store(let details): (new, isIdle) = (details, false)
-        case .drop(let keys): writer.drop(keys.contains)
+        case .storeCopies(let round, let details):
+            answer = .storedCopies(round, count: 0)
+            try tolerating { () throws(EventLogError) in
+                try writer.write(copies: details)
+                answer = .storedCopies(round, count: details.count)
+            }
+        case .drop(let keys):
+            writer.drop(keys.contains)
+            // The log may be released now.
+            try tolerating(writer.close)
         case .sync(let number): wantedSync = number
         case .read(let number, let references, let asStored):
             return [writer.source.answer(number, references, asStored: asStored)]
@@ -44,7 +53,7 @@ package final class DetailsService: DetailsRecorder {
         }
         var synced: UInt64?
         try tolerating { () throws(EventLogError) in
-            try writer.write(new, isForSync: wantedSync != nil)
+            try writer.write(new)
             guard wantedSync != nil else { return }
             try writer.close()
             synced = wantedSync.take()
@@ -62,6 +71,8 @@ package final class DetailsService: DetailsRecorder {
     private func tend(_ orders: DetailsOrders) throws(EventLogError) -> DetailsProgress {
         var (progress, orders) = (DetailsProgress(), orders)
         writer.copies = orders.copies
+        writer.disk.use = orders.isNeeded ? .neededDetails : .ordinary
+        try tolerating { () throws(EventLogError) in try writer.write([]) }
         try tolerating { () throws(EventLogError) in progress.hasMore = try scrubber.tend(writer, orders) }
         // The engine doesn't know of this damage yet.
         if catalog.with({ $0.fault != nil || !$0.unchecked.isEmpty }) { orders.isLacking = true }
@@ -74,7 +85,7 @@ package final class DetailsService: DetailsRecorder {
             hasOpenCopies = false
         }
         progress.fileBytes = catalog.with(\.catalog.bytes)
-        progress.isFull = writer.isBehind || wantedSync != nil
+        progress.isFull = writer.isBehind
         return progress
     }
 

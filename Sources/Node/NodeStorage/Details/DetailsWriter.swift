@@ -13,37 +13,31 @@ final class DetailsWriter {
     private let batchBytes: Int
     /// The closed files that may have the only copy of a record.
     private var unpaired: Set<UInt32>
-    private let disk: any Disk
-    /// With less free space, no second copies are made.
-    private let pairingBytes: UInt64
-    private let reservedBytes: UInt64
+    let disk: DiskShare
     /// What a full disk hasn't taken.
     private var waiting: ArraySlice<LargeDetails> = []
     /// The keys that need no longer be kept in memory.
     private var stored: [UInt64] = []
 
-    init(on disk: any Disk, cluster: UInt64, _ settings: DetailsSettings) throws(EventLogError) {
+    init(on folder: any Disk, cluster: UInt64, _ settings: DetailsSettings, reserve: DiskReserve? = nil) throws(EventLogError) {
+        disk = DiskShare(of: folder, reserve, for: .ordinary)
         source = DetailsSource(catalog, on: disk, cluster: cluster)
         store = try DetailsStore(on: disk, cluster: cluster, maxFileBytes: settings.fileBytes) { [catalog] file in
             catalog.with { $0.add(file) }
         }
-        (self.disk, batchBytes, pairingBytes) = (
-            disk, settings.batchBytes, DiskBudget.forSecondCopies(margin: settings.freeBytes)
-        )
-        reservedBytes = settings.reservedBytes
+        batchBytes = settings.batchBytes
         unpaired = Set(catalog.files.map(\.number))
     }
 
     var isBehind: Bool { !waiting.isEmpty }
 
     /// Appends what waits, and then these.
-    func write(_ details: [LargeDetails], isForSync: Bool = false) throws(EventLogError) {
+    func write(_ details: [LargeDetails]) throws(EventLogError) {
         // A replay gives it again what an earlier process has stored, which must not wait for space.
         for each in details { if catalog.copies(of: each.key).isEmpty { waiting.append(each) } else { stored.append(each.key) } }
         while !waiting.isEmpty {
             var (bytes, seen) = (0, Set<UInt64>())
             let batch = waiting.prefix { exchange(&bytes, with: bytes + $0.bytes.count) < batchBytes }
-            try leaveRoom(after: batch, isForSync: isForSync)
             try append(
                 batch.filter { seen.insert($0.key).inserted && catalog.copies(of: $0.key).isEmpty }.map(DetailsRecord.init))
             stored += batch.map(\.key)
@@ -52,12 +46,10 @@ final class DetailsWriter {
         waiting = []
     }
 
-    /// Only snapshots free the space of a drained backlog, so its details must not take the last bytes.
-    private func leaveRoom(after batch: ArraySlice<LargeDetails>, isForSync: Bool) throws(EventLogError) {
-        func bytes(of details: ArraySlice<LargeDetails>) -> UInt64 { details.reduce(0) { $0 + UInt64($1.bytes.count) } }
-        guard let free = try? disk.freeSpace(), free < reservedBytes + bytes(of: batch) else { return }
-        if isForSync, bytes(of: waiting) <= free / 2 { return }
-        throw EventLogError(.noSpace, "the rest of the disk is kept for snapshots")
+    /// Appends copies from peers, which never wait for space, and never draw on the reserve.
+    func write(copies details: [LargeDetails]) throws(EventLogError) {
+        let records = details.filter { catalog.copies(of: $0.key).isEmpty }.map(DetailsRecord.init)
+        try disk.using(.ordinary) { () throws(EventLogError) in try append(records) }
     }
 
     func takeStored() -> [UInt64] { exchange(&stored, with: []) }
@@ -89,14 +81,15 @@ final class DetailsWriter {
 
     /// Makes all records durable.
     func close() throws(EventLogError) {
-        guard let (number, bytes) = try store.close() else { return }
+        // The index is small, and the records are of no use without it.
+        guard let (number, bytes) = try disk.using(.freeing, store.close) else { return }
         catalog.with { $0.catalog.close(file: number, bytes: bytes) }
         unpaired.insert(number)
     }
 
     /// Appends a second copy of the records of one file, if they need one. Returns false if there is no such file, or no space.
     func pairNext() throws(EventLogError) -> Bool {
-        guard copies > 1, !unpaired.isEmpty, (try? disk.freeSpace()) ?? 0 >= pairingBytes else { return false }
+        guard copies > 1, !unpaired.isEmpty, (try? disk.reserve.room(for: .secondCopies)) ?? 0 > 0 else { return false }
         while let number = unpaired.max() {
             let hasCopied = try copy(from: number, leaving: [])
             unpaired.remove(number)
@@ -113,11 +106,13 @@ final class DetailsWriter {
         if catalog.files.contains(where: { numbers.contains($0.number) && !$0.isClosed }) { try close() }
         let bytes: UInt64 = numbers.flatMap { scarceRecords(in: $0, leaving: numbers) }.reduce(0) { $0 + UInt64($1.size) }
         // Copying that can't finish would free nothing, and leave no room for a snapshot.
-        if let free = try? disk.freeSpace(), free < DiskBudget.forCompacting(bytes) {
+        if let free = try? disk.reserve.room(for: .freeing), free < bytes + bytes / 8 {
             throw EventLogError(.noSpace, "the records don't fit")
         }
         let hasRecords = catalog.files.contains { numbers.contains($0.number) && $0.recordBytes > 0 }
-        for number in numbers { _ = try copy(from: number, leaving: numbers) }
+        try disk.using(.freeing) { () throws(EventLogError) in
+            for number in numbers { _ = try copy(from: number, leaving: numbers) }
+        }
         guard catalog.with({ $0.unchecked.isDisjoint(with: numbers) }) else { return }
         // Also if nothing was copied, since the other copies may be in the open file.
         if hasRecords { try close() }

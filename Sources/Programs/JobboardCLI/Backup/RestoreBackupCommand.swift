@@ -127,11 +127,10 @@ struct RestoreBackupCommand: AsyncParsableCommand {
         }
         let (entry, position, jobs) = (backup.state.index, backup.state.machine.lastPosition, BackupText.jobs(in: backup.state))
         let cancelled = backup.state.machine.bulkOperations.filter { $0.state == .running }.map(\.id)
-        let archive = backup.archive.isEmpty ? nil : configuration.finishedOptions ?? configuration.journalOptions
         guard let cluster = NewFolder(restoring: backup, settings: settings, voters: voters, generation: chosen) else {
             throw CommandFailure.usage("generation \(chosen.number) is not above the backup's fences and positions")
         }
-        try folder.write(cluster, node: own, segmentBytes: configuration.segmentBytes, archive: archive)
+        try folder.write(cluster, node: own, segmentBytes: configuration.segmentBytes, hasArchive: !backup.archive.isEmpty)
         Console.note(Console.printable("restored node \(own) into \(folder.path), through position \(position): \(jobs)"))
         for id in cancelled { Console.note("bulk operation \(id) was running and is cancelled") }
         if generation == nil {

@@ -109,8 +109,7 @@ final class RestoreFolder {
         for folder in created { rmdir(folder) }
     }
 
-    /// `archive`: the options of the part that runs short of space first; nil if no archive is restored.
-    func write(_ cluster: NewFolder, node: UInt64, segmentBytes: UInt64, archive: JournalOptions?) throws {
+    func write(_ cluster: NewFolder, node: UInt64, segmentBytes: UInt64, hasArchive: Bool) throws {
         let disk = try lock()
         hasOnlyArchive = false
         do throws(EventLogError) {
@@ -118,7 +117,7 @@ final class RestoreFolder {
             try cluster.write(
                 node: node, on: disk, options: EventLogOptions(segmentBytes: segmentBytes), chance: .random(in: .min ... .max)
             ) { () throws(EventLogError) in
-                if let archive { try checkSpace(on: disk, besides: archive.freeBytes + 2 * segmentBytes) }
+                if hasArchive { try checkSpace(on: disk, segmentBytes: segmentBytes) }
                 let names = ((try? disk.list()) ?? []).filter { $0 != "lost+found" } + ["lock"]
                 try pass(names.map { path + "/" + $0 }, to: owner)
             }
@@ -127,11 +126,13 @@ final class RestoreFolder {
         }
     }
 
-    /// A node whose disk is short of space gives up its oldest history. `bytes`: what the log will take, and wants left free.
-    private func checkSpace(on disk: PosixDisk, besides bytes: UInt64) throws(EventLogError) {
+    /// A node without room for two spare segments and for its reserve would refuse all posts.
+    private func checkSpace(on disk: PosixDisk, segmentBytes: UInt64) throws(EventLogError) {
         var snapshot = stat()
         let name = (try? disk.list())?.first { $0.hasPrefix("snapshot-") } ?? ""
-        let needed = bytes + (stat(path + "/" + name, &snapshot) == 0 ? 2 * UInt64(snapshot.st_size) : 0)
+        var budget = DiskBudget(segmentBytes: segmentBytes)
+        budget.snapshotBytes = stat(path + "/" + name, &snapshot) == 0 ? UInt64(snapshot.st_size) : 0
+        let needed = 2 * segmentBytes + budget.left(by: .archive)
         guard let free = try? disk.freeSpace(), free < needed else { return }
         throw EventLogError(
             .noSpace,

@@ -11,14 +11,16 @@ extension ClusterStatus {
     }
 
     static func clusterShortage(_ nodes: [NodeStatus]) -> String? {
-        bestInformed(nodes)?.archive.parts(where: \.isClusterShort).map { "the cluster is losing its oldest \($0)" }
+        bestInformed(nodes)?.archive.parts(where: \.isClusterShort).map {
+            "no reachable node has room to spare for \($0), so posts will be refused"
+        }
     }
 }
 
 extension NodeStatus {
     var archiveCopying: String? { archive.parts { $0.missing > 0 }.map { "node \(node) is still copying \($0)" } }
 
-    var archiveShortage: String? { archive.parts(where: \.isShort).map { "node \(node) drops old \($0) for lack of space" } }
+    var archiveShortage: String? { archive.parts(where: \.isShort).map { "node \(node) is short of space for \($0)" } }
 
     fileprivate var archiveLimits: String? {
         archive.parts(where: \.isLimited).map {

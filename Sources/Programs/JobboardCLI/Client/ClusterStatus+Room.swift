@@ -11,10 +11,11 @@ extension ClusterStatus {
 
     /// Lines about the large details on the nodes' disks; none while there are none.
     static func backlog(_ reports: [Report]) -> [String] {
-        guard let backlog = (leader(reports) ?? serving(reports).first)?.backlog, backlog.bytes > 0 else { return [] }
-        let limit = backlog.limit > 0 ? " of backlog_bytes (\(Figures.bytes(backlog.limit)))" : ""
         let files = serving(reports).compactMap(\.backlog?.fileBytes).max() ?? 0
-        let stored = files > 0 ? "; their files take up to \(Figures.bytes(files)) on a node" : ""
+        guard let backlog = (leader(reports) ?? serving(reports).first)?.backlog, backlog.bytes + files > 0 else { return [] }
+        let limit = backlog.limit > 0 ? " of backlog_bytes (\(Figures.bytes(backlog.limit)))" : ""
+        let owners = backlog.bytes > 0 ? "their files" : "until the next snapshots, the files of ended jobs"
+        let stored = files > 0 ? "; \(owners) take up to \(Figures.bytes(files)) on a node" : ""
         return ["large details: \(Figures.bytes(backlog.bytes))\(limit)\(stored)"]
             + ([backlog.refusalText, backlog.heldText].compactMap(\.self) + lackingDetails(reports)).map { "  \($0)" }
     }
@@ -23,6 +24,9 @@ extension ClusterStatus {
         serving(reports).compactMap { status in
             guard let count = status.backlog?.missing, count > 0 else { return nil }
             let jobs = "\(Figures.grouped(count)) \(count == 1 ? "job" : "jobs")"
+            guard status.headroom == .ample else {
+                return "node \(status.node) lacks the details of \(jobs), and is short of space"
+            }
             return "node \(status.node) is copying the details of \(jobs) from its peers, so keep those running"
         }
     }
@@ -46,7 +50,7 @@ extension ClusterStatus {
         let absent = serving(reports).count < leader.members.count ? "start the nodes that are down, " : ""
         return lines + [
             "disk: \(refused) are refused\(short.joined())",
-            "  \(absent)free space on those disks, or let workers drain the backlog, so that a snapshot can replace its log",
+            "  \(absent)\(DiskHeadroom.remedy(on: nil))",
         ]
     }
 }

@@ -9,8 +9,8 @@ struct ArchiveCheck: Check {
     static let configuration = CommandConfiguration(
         commandName: "archive", abstract: "Check that no finished jobs or events are lost or at risk.",
         discussion: """
-            It is CRITICAL if a loss is not acknowledged (see 'jobboard acknowledge-loss'), if only silent members may have a \
-            part, or if the cluster drops its oldest history for lack of space.
+            It is CRITICAL if a loss is not acknowledged (see 'jobboard acknowledge-loss'), or if only silent members may \
+            have a part.
 
             It is a WARNING if fewer than a majority have a part, or if a node is copying, short of space or behind. A cluster \
             that keeps no archive is OK.

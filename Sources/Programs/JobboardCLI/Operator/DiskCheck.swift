@@ -9,8 +9,8 @@ struct DiskCheck: Check {
     static let configuration = CommandConfiguration(
         commandName: "disk", abstract: "Check the disk headroom of all nodes.",
         discussion: """
-            A node is a WARNING if its headroom is low, if it does not answer, or if it drops old finished jobs or events for \
-            lack of space. A node that is using up its reserve is CRITICAL.
+            A node is a WARNING if its headroom is low, if it does not answer, or if it is short of space for finished jobs \
+            or events. A node that is using up its reserve is CRITICAL.
 
             Manual: Docs/Operating.md#a-full-disk, Docs/Commands/Nodes.md#jobboard-check-disk
             """)

@@ -9,7 +9,8 @@ struct ArchiveTrouble: Equatable {
 
     /// `nodes`: those that serve.
     static func all(among nodes: [NodeStatus]) -> [ArchiveTrouble] {
-        let own = nodes.flatMap { [$0.archiveCopying, $0.archiveShortage, backlog(of: $0)] }
+        let own =
+            nodes.flatMap { [$0.archiveCopying, $0.archiveShortage, backlog(of: $0)] } + [ClusterStatus.clusterShortage(nodes)]
         var found = own.compactMap { $0.map { Self(state: .warning, text: $0) } }
         if detailed(among: nodes)?.parts(where: { $0.details?.holdsBackWrites == true }) != nil {
             let text = "posts and consumes are held back, since too few nodes can store the archive"
@@ -21,7 +22,7 @@ struct ArchiveTrouble: Equatable {
     /// What is lost or at risk.
     static func ofData(among nodes: [NodeStatus]) -> [ArchiveTrouble] {
         guard let archive = ClusterStatus.bestInformed(nodes)?.archive else { return [] }
-        var found = ClusterStatus.clusterShortage(nodes).map { [Self(state: .critical, text: $0)] } ?? []
+        var found: [ArchiveTrouble] = []
         for part in ArchivePart.allCases.reversed() {
             let status = archive[part]
             if let few = detailed(among: nodes)?[part].details?.underReplicated, few > 0 {

@@ -1,0 +1,120 @@
+import BoardState
+package import Consensus
+import WireFormat
+
+// What a node does as its disk, or another one's, fills up. See `Docs/Design/Room.md`.
+extension Engine {
+    /// For this many milliseconds after a bulk purge, its details are no reason for a snapshot, so that it can be undone.
+    private static let undoTime: Int64 = 3_600_000
+
+    /// With the sizes of this moment, rounded up so that it seldom changes.
+    package var diskBudget: DiskBudget {
+        let (schedule, step) = (snapshots.schedule, max(1, settings.disk.segmentBytes / 16))
+        func rounded(_ bytes: UInt64) -> UInt64 { (bytes + step - 1) / step * step }
+        let stateBytes = UInt64(state.machine.accountedBytes + state.history.bytes)
+        let unfiled = UInt64(min(state.machine.largeDetailsBytes, details.cache.unfiledBytes))
+        var budget = settings.disk
+        // The log has compressed both as their own files will.
+        budget.detailsBytes = rounded(min(unfiled, schedule.loggedBytes))
+        let next = min(stateBytes, schedule.newestBytes + schedule.loggedBytes)
+        // New jobs may take more in a snapshot than in the log, and those in the last segment free none of it.
+        let added = schedule.addedJobBytes
+        budget.snapshotBytes = rounded(next + added / 4 + min(added, schedule.loggedBytes, budget.segmentBytes))
+        return budget
+    }
+
+    /// Large details have piled up, so the log is likely to grow again by what a snapshot releases.
+    package var expectsGrowth: Bool { state.machine.largeDetailsBytes >= settings.backlog.bytes }
+
+    private func diskRoom(for use: DiskBudget.Use) -> UInt64 { diskBudget.room(for: use, in: report.disk.spaceBytes ?? .max) }
+
+    // MARK: Admitting
+
+    /// Called twice a second while there are large details. A silent node doesn't count as having free space.
+    mutating func reviewDisksForBacklog() {
+        room.backlog.measure(freeBytes: report.disk.spaceBytes, needed: diskBudget.left(by: .growth))
+        let haveSpace = !room.backlog.isNearlyFull && replica.configuration.isQuorum { condition(of: $0)?.isNearlyFull == false }
+        room.backlog.areDisksShort = !haveSpace && UInt64(state.machine.largeDetailsBytes) > replica.clusterMemory ?? .max
+        if let notice = room.backlogNotice(leads: leader.term > 0) { effects.append(.notice(notice)) }
+    }
+
+    /// Why a command must wait for nearly full disks; nil if it needn't, and then it counts as accepted.
+    mutating func delayForRoom(of command: Command, _ facts: CommandFacts) -> (error: JobboardError, budget: Budget)? {
+        if facts.onlyAddsWork, !room.disk.isShort,
+            !room.intake.admitsPost(of: facts.growth, limit: settings.disk.unconfirmedBytes)
+        {
+            return (
+                JobboardError(.overloaded, "a disk is nearly full, so posts are slowed down; try again shortly"), .waitingBytes
+            )
+        }
+        guard archive.lacksRoom, case .consume(let claim, _, _) = command, let job = state.machine.job(claim.job, on: claim.board)
+        else { return nil }
+        let bytes = StateCost.job + Int(job.referencedBytes) + job.details.count + facts.jsonBytes
+        let queued = archive.queue.bytes(of: .finished) + archive.queue.unreadBytes
+        guard !room.intake.admitsResult(of: bytes, queued: queued, room: diskRoom(for: .newResults)) else { return nil }
+        let text =
+            "no disk has room for this result now, so its job stays; if that lasts, \(DiskHeadroom.remedy(on: claim.board))"
+        return (JobboardError(.overloaded, text), .journalQueueBytes)
+    }
+
+    // MARK: Freeing
+
+    var wantsSnapshot: Bool {
+        let (schedule, now) = (snapshots.schedule, turn.now.monotonic)
+        if room.intake.hasRefusedResults, schedule.wouldAdmitResults(now: now) { return true }
+        if replica.hasFullFollower, schedule.isDueForFullFollower(segmentBytes: settings.disk.segmentBytes) { return true }
+        if replica.hasFollowerAwaitingSnapshot, schedule.wouldBeNew(now: now) { return true }
+        let dead = schedule.details.endedBytes + schedule.details.purgedBytes
+        if dead > 0 || schedule.details.isUncounted {
+            let areShort = room.disk.isShort || room.backlog.refusal == .disk || archive.isAnyMemberShort(archiveContext)
+            if schedule.wouldFreeDetails(areShort: areShort, keepsPurged: keepsPurgedDetails, now: now) { return true }
+        }
+        guard !room.disk.isShort else { return schedule.isDueForSpace(now: now) }
+        if schedule.isBacklogDrained { return true }
+        let areAmple = replica.areFollowersDisksAmple && diskRoom(for: .growth) > 0
+        if schedule.wouldMakeRoom(now: now), !areAmple || archive.isAnyMemberShort(archiveContext) { return true }
+        // A single voter has no peer to repair its log from, so it needs the second copy.
+        return schedule.isDue(mayDefer: areAmple && !replica.members.isOnlyVoter, areAmple: areAmple)
+    }
+
+    /// A bulk purge may yet be undone, and its details take little of the free space.
+    private var keepsPurgedDetails: Bool {
+        let since = Int64(clamping: replica.stamp()) - Self.undoTime
+        return snapshots.schedule.details.purgedBytes <= diskRoom(for: .ordinary) / 8
+            && state.machine.bulkOperations.contains { $0.request.action == .purge && $0.startedOn.milliseconds > since }
+    }
+
+    /// Called on each tick of a disk that isn't ample. Copies go first: the older snapshot, and the log that the newest has
+    /// replaced. A log that takes no more entries takes no snapshot mark either, so the node then does without one.
+    mutating func freeOwnLog() {
+        let newest = replica.snapshot?.index ?? 0
+        if newest > 0, newest == snapshots.corrupt {
+            if leader.term > 0 { snapshots.schedule.wantMark(now: turn.now.monotonic) }
+        } else if newest > snapshots.releasedThrough, newest <= replica.durableIndex,
+            replica.headroom.isShort || newest == details.installed
+        {
+            snapshots.releasedThrough = newest
+            effects.append(.release(through: newest))
+            snapshots.repair.released(before: newest)
+        }
+        guard replica.headroom == .exhausted, state.index > newest, state.index <= replica.durableIndex,
+            snapshots.incoming == nil,
+            let last = replica.log.summary(at: state.index),
+            snapshots.schedule.beginUnmarked(jobBytes: state.machine.jobBytes, now: turn.now.monotonic)
+        else { return }
+        details.keeping.passed(mark: last.index, position: state.machine.lastPosition)
+        takeSnapshot(upTo: last)
+    }
+
+    mutating func headroomChanged(_ own: DiskHeadroom) {
+        guard own != replica.headroom else { return }
+        if own != .ample, snapshots.wasSkipped { snapshots.schedule.requestMark() }
+        // It has no peer to repair its only snapshot from.
+        if own == .ample, replica.members.isOnlyVoter, snapshots.releasedThrough == replica.snapshot?.index {
+            snapshots.schedule.wantMark(now: turn.now.monotonic)
+        }
+        drive(.headroom(own))
+        room.disk = replica.clusterHeadroom
+        effects.append(.notice(.headroom(own)))
+    }
+}
