@@ -37,7 +37,9 @@ def resize(cluster: Flowing, size: int) -> None:
 
 
 def fill_up(cluster: Flowing, node: int) -> None:
+    """Takes the reserve of the stopped node too."""
     folder = cluster.folder / f"n{node}"
+    os.truncate(folder / "lock", 0)
     with (folder / "rest").open("wb") as rest:
         os.posix_fallocate(rest.fileno(), 0, shutil.disk_usage(folder).free)
 
@@ -108,12 +110,12 @@ def test_a_new_member_with_a_smaller_disk_inherits_the_limit() -> None:
 
 
 def test_a_restore_inherits_the_limit_and_refuses_a_disk_that_would_drop_the_archive() -> None:
-    with Flowing(finished_bytes=8 * GIB, snapshot_bytes=1 << 16) as old, Flowing() as new, disks(new, {1: 60 * MIB}):
+    with Flowing(finished_bytes=8 * GIB, snapshot_bytes=1 << 16) as old, Flowing() as new, disks(new, {1: 50 * MIB}):
         finish_large_jobs(started(old))
         await_archives(old)
         old.succeed("backup", "jobs.backup")
         new.refuse(1, "more for the node to keep the backup's archive", *new.restoring(old.folder / "jobs.backup", 1))
-        resize(new, 200 * MIB)
+        resize(new, 60 * MIB)
         new.restore(old.folder / "jobs.backup")
         await_archives(new.start())
         assert (limit(new), len(new.ask("list", "--stored"))) == (8 * GIB, 16)

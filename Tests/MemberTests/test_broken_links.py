@@ -65,7 +65,8 @@ def test_the_leadership_stays_with_the_only_node_that_hears_a_majority():
 
 def test_a_transfer_names_the_broken_link_between_the_leader_and_the_node():
     with Changing(3) as cluster:
-        move(cluster.start(), 3, told=[1])
+        await_status(cluster.start(), 0, "2 of 3 voters would serve", *CHECK, 1)
+        move(cluster, 3, told=[1])
         wait_for(lambda: cluster.run(["transfer-leader", 1]).returncode == 0, "node 1 to lead")
         wait_for(lambda: cluster.run(["transfer-leader", 2]).returncode == 0, "node 2 to lead")
         done = cluster.run(["transfer-leader", 3, "--timeout", "3s"])

@@ -84,7 +84,7 @@ import WireFormat
         var random = SplitMix64(seed: 1)
         for _ in 0..<1000 {
             var budget = DiskBudget(segmentBytes: 8 << (10 + random.below(18)), ampleBytes: 1 << (10 + random.below(30)))
-            budget.snapshotBytes = random.below(1 << random.below(40))
+            budget.snapshotBytes = 1 + random.below(1 << random.below(40))
             budget.detailsBytes = random.below(1 << random.below(30))
             let levels = DiskBudget.Use.allCases.map(budget.left)
             #expect(zip(levels, levels.dropFirst()).allSatisfy(>), "\(budget)")

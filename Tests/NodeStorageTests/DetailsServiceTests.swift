@@ -1,4 +1,5 @@
 import DiskSimulation
+import EventLog
 import NodeEngine
 import Primitives
 import Testing
@@ -18,12 +19,18 @@ struct DetailsServiceTests {
         #expect(try service.carryOut(.store(Array(details[..<2]))) == [.stored(keys: [1, 2])])
     }
 
-    @Test func `only a sync lets details use the room that is kept for snapshots`() throws {
+    @Test func `details draw on the reserve only if a majority needs them`() throws {
         let disk = SimulatedDisk()
-        let service = try DetailsService(on: disk, settings: EngineSettings(cluster: "test", clientAddresses: [:]))
+        let reserve = DiskReserve(on: disk, DiskBudget(segmentBytes: 1 << 20))
+        let settings = EngineSettings(cluster: "test", clientAddresses: [:])
+        let service = try DetailsService(on: disk, settings: settings, reserve: reserve)
         disk.capacity = disk.usedSpace + 1 << 20
         #expect(try service.carryOut(.store([LargeDetails(key: 1, bytes: Array(repeating: 1, count: 5000))])) == [])
-        #expect(try service.carryOut(.sync(1)) == [.stored(keys: [1]), .synced(1)])
+        #expect(try service.carryOut(.sync(1)) == [])
+        var orders = DetailsOrders(now: 0)
+        orders.isNeeded = true
+        let answers = try service.carryOut(.tend(orders))
+        #expect(answers.contains(.stored(keys: [1])) && answers.contains(.synced(1)))
     }
 
     @Test func `a file whose records don't fit on the disk again is left alone`() throws {

@@ -1,8 +1,8 @@
 import WireFormat
 
-extension [EngineEffect] {
-    /// Takes out the answers from this offset on that must wait for bytes from a disk. `awaiting` may complete an answer in place,
-    /// and otherwise returns what is to wait.
+extension Array where Element == EngineEffect {
+    /// Takes out the answers from this offset on that must wait for bytes from a disk. `awaiting` may complete an answer in
+    /// place, and otherwise returns what is to wait.
     mutating func takeAnswers<Waiting>(from start: Int, awaiting: (inout Response) -> Waiting?) -> [(ClientReference, Waiting)] {
         var taken: [(ClientReference, Waiting)] = []
         var kept = start

@@ -181,7 +181,7 @@ package struct DiskTrial: Sendable {
             do {
                 _ = try insist(on: consume, &run)
             } catch let error as Violation {
-                guard trouble == .resultsOutgrowAll, !full.isEmpty, "\(error)".contains("its job stays") else { throw error }
+                guard trouble == .resultsOutgrowAll, !full.isEmpty, run.wasOverloaded else { throw error }
                 tally.refusedResults += 1
                 try checkResults(at: try run.leaderOffset(), &run)
                 for node in exchange(&full, with: []) { run.leave(1 << 30, freeAt: node) }

@@ -6,7 +6,7 @@ import NodeEngine
 import NodeStorage
 import WireFormat
 
-/// The cluster of a `RoomTrial`, `DiskTrial` or `DetailsTrial`, with its only client. Here a node's log and archive share one disk.
+/// The cluster of a `RoomTrial`, `DiskTrial` or `DetailsTrial`, with its only client. A node's log and archive share one disk.
 struct RoomRun {
     static let connection = SimulatedCluster.maintenanceConnection - 1
     /// How long a request may take with its retries, in microseconds.
@@ -17,6 +17,8 @@ struct RoomRun {
     var cluster: SimulatedCluster
     /// Nil in trials that damage files.
     var truthCheck: TruthCheck?
+    /// Whether the last write that kept failing was refused for want of room.
+    private(set) var wasOverloaded = false
     private var lastRequest: UInt64 = 0
     private var lastSequence: UInt64 = 0
     /// The term of the leader that knows the client's session.
@@ -128,6 +130,9 @@ struct RoomRun {
             let outcomes = answers.compactMap(\.commandOutcome)
             if outcomes.count == calls.count { return outcomes }
             guard cluster.time < end else {
+                wasOverloaded = answers.allSatisfy {
+                    if case .failed(let error) = $0 { error.code == .overloaded } else { false }
+                }
                 throw Violation("writes keep failing: \(answers.filter { $0.commandOutcome == nil })")
             }
             try pass(milliseconds: 50)

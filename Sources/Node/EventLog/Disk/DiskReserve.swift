@@ -98,7 +98,8 @@ package final class DiskReserve: @unchecked Sendable {
         guard held < min(needed, wanted) || held > needed + 2 * ahead else { return space }
         do throws(DiskError) {
             try disk.hold(held < needed ? wanted : needed + ahead)
-            state.isFutile = try held < needed && disk.heldSpace() <= held
+            let reached = try disk.heldSpace()
+            state.isFutile = held < needed && reached <= held
         } catch {
             state.isFutile = error.reason != .noSpace
             guard error.reason == .noSpace else { return space }

@@ -100,6 +100,7 @@ extension EventJournal {
         while isShort, case let room = try room(), unwritten.error?.code == .noSpace || room == 0 {
             if try !removeForeign() {
                 guard let slot = segments.firstIndex(where: { $0.held.isSubset(of: order.files) }) else { break }
+                space.givenUpBytes = segments[slot].bytes
                 try discard(slot, because: .shortage)
             }
             writeUnwritten()
@@ -108,8 +109,11 @@ extension EventJournal {
         discardUnwritten { order.reason(toGiveUp: RangeSet($0), isFull: isFull) }
     }
 
-    /// The disk is so short that files should go, once the nodes with room have synced them.
-    package var needsRoom: Bool { isShort && disk.use == .archive && !segments.isEmpty && (try? room()) == 0 }
+    /// The disk is so short that files or waiting blocks should go, once the nodes with room have synced them.
+    package var needsRoom: Bool {
+        guard isShort, disk.use != .neededArchive else { return false }
+        return unwritten.error?.code == .noSpace || disk.use == .archive && !segments.isEmpty && (try? room()) == 0
+    }
 
     /// `reason`: nil for the blocks that stay.
     func discardUnwritten(because reason: (Range<UInt64>) -> Discard.Reason?) {

@@ -6,6 +6,8 @@ struct JournalSpace {
     var retired: UInt64 = 0
     /// The disk has no room for more files.
     var isShort = false
+    /// The size of the last file that it has given up in this shortage.
+    var givenUpBytes: UInt64 = 0
     /// Files that this version can't read: of a newer version, or of another cluster. They stay until their space is needed.
     var foreign: [(first: UInt64, bytes: UInt64)] = []
     /// Files that could not be read when the journal was opened.
@@ -57,7 +59,9 @@ extension EventJournal {
     }
 
     private func recheckSpace() throws(EventLogError) {
-        if space.isShort { space.isShort = try room() < 2 * copyingMargin }
+        // The space of a file that was given up doesn't end a shortage, or the node would copy that file back.
+        guard space.isShort, try room() >= 2 * copyingMargin + min(space.givenUpBytes, bytes) else { return }
+        (space.isShort, space.givenUpBytes) = (false, 0)
     }
 
     /// Keeps a node from copying what it would have to give up again.
@@ -93,7 +97,7 @@ extension EventJournal {
         space.retired = max(space.retired, end)
     }
 
-    /// Throws `noSpace` unless the disk has room for so many bytes. Before format 4 it first removes all files but the last, the
+    /// Throws `noSpace` unless the disk has room for these bytes. Before format 4 it first removes all files but the last, the
     /// oldest first; from then on that takes an order.
     func leaveSpace(after bytes: UInt64) throws(EventLogError) {
         guard try room() < bytes else { return try recheckSpace() }

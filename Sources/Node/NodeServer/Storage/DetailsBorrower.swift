@@ -13,7 +13,7 @@ final class DetailsBorrower: Sendable {
         var isStopped = false
     }
 
-    private static let patience = DispatchTimeInterval.seconds(120)
+    private static let timeout = DispatchTimeInterval.seconds(120)
 
     private let ask: @Sendable (EngineInput) -> Void
     private let state = Mutex(State())
@@ -26,7 +26,7 @@ final class DetailsBorrower: Sendable {
             (state.number, state.loan) = (state.number + 1, nil)
             if !state.isStopped { ask(.details(.wantedForBackup(state.number, references))) }
         }
-        let deadline = DispatchTime.now() + Self.patience
+        let deadline = DispatchTime.now() + Self.timeout
         while state.withLock({ !$0.isStopped }), answered.wait(timeout: deadline) == .success {
             if let loan = state.withLock({ $0.loan.take() }) { return loan }
         }
