@@ -42,8 +42,9 @@ struct RoomRun {
                 disk.names.map { "\($0) \(disk.contents($0)?.count ?? 0)" }
             }
             let status = node.engine?.status
-            return "node \(node.id) holds \(node.disk.heldSpace()) for \(node.log?.reserve.budget.reserveBytes ?? 0), lacks "
-                + "\(status?.backlog?.missing ?? 0) details, is short for \(status?.archive.parts(where: \.isShort) ?? "nothing"), "
+            return "node \(node.id) holds \(node.disk.heldSpace()) for \(node.log?.reserve.budget.reserveBytes ?? 0), "
+                + "lacks \(status?.backlog?.missing ?? 0) details, "
+                + "is short for \(status?.archive.parts(where: \.isShort) ?? "nothing"), "
                 + "copies \(status?.archive.parts { $0.missing > 0 } ?? "nothing"), and has " + files.joined(separator: ", ")
         }
         return ([cluster.description] + disks).joined(separator: "\n")
