@@ -1,12 +1,12 @@
 import BoardState
 import Consensus
 import DiskSimulation
-import NodeStorage
 import Testing
 import WireFormat
 
 @testable import EventLog
 @testable import NodeEngine
+@testable import NodeStorage
 
 /// Slow, failing and full disks cost no result that another node could keep.
 @Suite struct ArchiveDiskTests {

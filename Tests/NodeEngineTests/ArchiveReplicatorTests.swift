@@ -145,5 +145,12 @@ import WireFormat
         #expect(plan?.first == 30)
         for now: UInt64 in [60, 80] { replan([short, short, short], at: now) }
         #expect(plan?.first == 30 && plan?.lost == RangeSet(30..<80))
+
+        // What retention removes is not lost because a short node still has an older file.
+        plan = nil
+        replan(Array(repeating: Self.holding(1..<100), count: 3), at: 100)
+        let old = Self.holding(1..<10, isShort: true)
+        for now: UInt64 in [120, 140, 160] { replan([old, retiring, retiring], at: now) }
+        #expect(plan?.first == 30 && plan?.lost.isEmpty == true)
     }
 }

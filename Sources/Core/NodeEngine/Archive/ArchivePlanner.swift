@@ -46,6 +46,8 @@ struct ArchivePlanner: Sendable {
         let dropped =
             isFirst ? (areAllHeard ? end : facts.start) : Self.retired(by: voters.compactMap { reports[$0] }, plan.limits)
         plan.begin(at: min(oldestHeld, dropped))
+        // A node that was short of space may have an old file without the next ones, which the others have retired since.
+        if !isFirst, let gap = plan.kept(before: dropped).subtracting(held).ranges.last { plan.begin(at: gap.upperBound) }
 
         let missing = plan.wanted(before: end).subtracting(held)
         plan.lost = plan.lost.subtracting(held).union(
