@@ -8,7 +8,7 @@ import Testing
     func `on full disks nothing is lost, workers drain, space returns and the status is true`(trouble: DiskTrial.Trouble) throws {
         var tally = DiskTrial.Tally()
         let seeds = (1...1000 as ClosedRange<UInt64>).filter { DiskTrial(seed: $0).trouble == trouble }
-        for seed in seeds.prefix(runsProofs ? 50 : runsAllTests ? 3 : 1) { try DiskTrial(seed: seed).run(into: &tally) }
+        for seed in seeds.prefix(runsProofs ? 50 : runsAllTests ? 3 : 2) { try DiskTrial(seed: seed).run(into: &tally) }
         #expect(tally.jobs > 0 && (tally.refusedPosts > 0) == (trouble != .oneFull))
         #expect((tally.refusedResults > 0) == (trouble == .resultsOutgrowAll))
     }
