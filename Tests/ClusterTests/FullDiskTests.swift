@@ -57,9 +57,13 @@ import WireFormat
             consumed.insert(job.id)
         }
         let nodes = cluster.addresses.joined(separator: ",")
-        #expect(try TestCluster.run(["status", "--nodes", nodes, "-o", "table"]).output.contains("read-only"))
-        let refused = try TestCluster.run(["post", "late", "--nodes", nodes])
-        #expect(refused.status == 5 && refused.errors.contains("read_only"), "\(refused.errors)")
+        try await eventually("the commands report the refusal") {
+            // Snapshots have released some of the log, which makes room for further posts.
+            acknowledged += try await postLarge(client) { false }.posted
+            let refused = try TestCluster.run(["post", "late", "--nodes", nodes])
+            let table = try TestCluster.run(["status", "--nodes", nodes, "-o", "table"]).output
+            return refused.status == 5 && refused.errors.contains("read_only") && table.contains("read-only")
+        }
 
         // A node starts on a full disk.
         let leader = try await client.awaitLeader()

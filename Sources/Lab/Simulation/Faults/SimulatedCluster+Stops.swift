@@ -36,7 +36,7 @@ extension SimulatedCluster {
         try nodes[node].disk.hold(0)
         nodes[node].disk.capacity = isWholly ? 0 : nodes[node].disk.usedSpace + setup.segmentBytes
         nodes[node].details.wasFull = true
-        for _ in 0..<(isWholly ? 100 : 10) where nodes[node].engine?.replica.headroom != .exhausted {
+        for _ in 0..<100 where nodes[node].engine?.replica.headroom ?? .ample > (isWholly ? .exhausted : .reserve) {
             try keepWriting(for: 50_000)
         }
         guard nodes[node].engine?.replica.headroom.isShort == true else {
