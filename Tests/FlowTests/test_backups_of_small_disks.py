@@ -80,22 +80,26 @@ def test_full_nodes_that_all_lack_details_are_backed_up() -> None:
 def test_finished_jobs_get_a_tenth_of_the_disk_and_keep_that_on_a_smaller_one() -> None:
     with Flowing() as cluster, disks(cluster, {1: 5 * GIB}):
 
-        def restart_on(size: int) -> int:
+        def restart_on(size: int, expected: int) -> None:
             cluster.kill()
             resize(cluster, size)
             await_archives(cluster.start())
-            return limit(cluster)
+            # Until its first round of upkeep, a node shows only its own disk's share.
+            wait_for(lambda: limit(cluster) == expected, f"a limit of {expected}")
 
         def is_logged() -> bool:
             cluster.succeed("backup", "jobs.backup")
             return f"{4 * GIB}, as in the old cluster" in restore(cluster, finished_bytes=0).stderr
 
-        assert (restart_on(5 * GIB), restart_on(40 * GIB)) == (GIB, 4 * GIB)
+        restart_on(5 * GIB, GIB)
+        restart_on(40 * GIB, 4 * GIB)
         wait_for(is_logged, "the log to have the limit")
-        assert restart_on(5 * GIB) == 4 * GIB
+        # Only a later entry tells a restart that this one is committed.
+        cluster.succeed("post", "work")
+        restart_on(5 * GIB, 4 * GIB)
         cluster.settings["finished_bytes"] = 2 * GIB
         cluster.write_file([])
-        assert restart_on(5 * GIB) == 2 * GIB
+        restart_on(5 * GIB, 2 * GIB)
 
 
 @pytest.mark.long
@@ -106,7 +110,7 @@ def test_a_new_member_with_a_smaller_disk_inherits_the_limit() -> None:
         cluster.prepare(2)
         assert "warning" not in cluster.succeed("members", "replace", 1, 2, "--yes").stderr
         cluster.forget(1)
-        assert limit(cluster, 2) == 4 * GIB
+        wait_for(lambda: limit(cluster, 2) == 4 * GIB, "the inherited limit")
 
 
 def test_a_restore_inherits_the_limit_and_refuses_a_disk_that_would_drop_the_archive() -> None:
@@ -118,4 +122,5 @@ def test_a_restore_inherits_the_limit_and_refuses_a_disk_that_would_drop_the_arc
         resize(new, 60 * MIB)
         new.restore(old.folder / "jobs.backup")
         await_archives(new.start())
-        assert (limit(new), len(new.ask("list", "--stored"))) == (8 * GIB, 16)
+        wait_for(lambda: limit(new) == 8 * GIB, "the inherited limit")
+        assert len(new.ask("list", "--stored")) == 16
