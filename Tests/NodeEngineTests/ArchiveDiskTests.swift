@@ -1,12 +1,12 @@
 import BoardState
 import Consensus
 import DiskSimulation
+import EventLog
+import NodeStorage
 import Testing
 import WireFormat
 
-@testable import EventLog
 @testable import NodeEngine
-@testable import NodeStorage
 
 /// Slow, failing and full disks cost no result that another node could keep.
 @Suite struct ArchiveDiskTests {
@@ -135,22 +135,6 @@ import WireFormat
         let leader = try #require(cluster.leader)
         let status = cluster.nodes[leader].engine.status.archive[.finished]
         #expect(status.isClusterShort && status.lost == 0 && cluster.nodes[leader].notices.contains(.clusterShortage))
-    }
-
-    @Test(arguments: [1, 3]) func `a skipped snapshot leaves its room to the archive, and is taken again`(count: Int) throws {
-        var cluster = try ArchiveCluster(Array(repeating: Self.roomy, count: count))
-        for node in cluster.nodes {
-            node.service.journal.disk.reserve.budget.snapshotBytes = 100 << 10
-            node.files.capacity = 100 << 10
-        }
-        try cluster.finish(0..<20, padding: 1000)
-        try cluster.pass(1000)
-        #expect(try cluster.storedInFiles(0..<20, at: 0).isEmpty)
-        #expect(try cluster.maintain(.snapshot, at: try #require(cluster.leader)))
-        try cluster.wait { $0.nodes.allSatisfy(\.engine.snapshots.wasSkipped) }
-        for node in 0..<count { try cluster.give(.headroom(.reserve), to: node) }
-        try cluster.wait { $0.nodes.allSatisfy { !$0.snapshots.isEmpty } }
-        #expect(try cluster.storedInFiles(0..<20, at: 0) == Array(0..<20))
     }
 
     @Test func `writes go on when the only node with room has retired what the others can't write`() throws {

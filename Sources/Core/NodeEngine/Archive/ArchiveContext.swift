@@ -19,8 +19,6 @@ struct ArchiveContext: Sendable {
     var hasLeader = true
     /// The node's disk is nearly full.
     var isDiskShort = false
-    /// Its last snapshot was skipped, since the archive was not synced.
-    var blocksSnapshots = false
     /// The folder has the format too. A node can apply the entry that raises it before its own disk has that entry.
     var isFormatDurable = true
 

@@ -77,8 +77,6 @@ struct ArchiveReports: Sendable {
         guard areAllHeard || hasWaited && context.hasLeader else { return order }
         order.retired = RangeSet(0..<(holders.map { $0[part].retired }.min() ?? 0))
         order.use = holders.isEmpty ? .neededArchive : holders.count < survey.majority ? .ordinary : .archive
-        // Room for a snapshot is of no use while the snapshot waits for the archive.
-        if order.use == .neededArchive, context.blocksSnapshots { order.use = .freeing }
         return order
     }
 

@@ -14,7 +14,6 @@ extension Engine {
             state.history.count > 0
             ? UInt64(clamping: state.history[state.history.nextPosition - 1].time.milliseconds) : context.time
         (context.hasLeader, context.isDiskShort) = (replica.leader != nil, replica.headroom != .ample)
-        context.blocksSnapshots = snapshots.wasSkipped
         context.isFormatDurable = replica.durableIndex >= state.configuration?.index ?? 0
         return context
     }

@@ -85,8 +85,7 @@ extension Engine {
     }
 
     /// Called on each tick of a disk that isn't ample. Copies go first: the older snapshot, and the log that the newest has
-    /// replaced. A log that takes no more entries takes no snapshot mark either, and a skipped mark may have been the last one,
-    /// so the node then does without.
+    /// replaced. A log that takes no more entries takes no snapshot mark either, so the node then does without one.
     mutating func freeOwnLog() {
         let newest = replica.snapshot?.index ?? 0
         if newest > 0, newest == snapshots.corrupt {
@@ -98,8 +97,8 @@ extension Engine {
             effects.append(.release(through: newest))
             snapshots.repair.released(before: newest)
         }
-        let lacksMark = replica.headroom == .exhausted || replica.headroom.isShort && snapshots.wasSkipped
-        guard lacksMark, state.index > newest, state.index <= replica.durableIndex, snapshots.incoming == nil,
+        guard replica.headroom == .exhausted, state.index > newest, state.index <= replica.durableIndex,
+            snapshots.incoming == nil,
             let last = replica.log.summary(at: state.index),
             snapshots.schedule.beginUnmarked(jobBytes: state.machine.jobBytes, now: turn.now.monotonic)
         else { return }

@@ -156,7 +156,7 @@ struct SnapshotSchedule: Sendable {
         return begin(jobBytes: jobBytes)
     }
 
-    /// The same for a node that takes one without a mark, since its disk is full.
+    /// The same for a node that takes one without a mark, since its log is full.
     mutating func beginUnmarked(jobBytes: Int, now: UInt64) -> Bool {
         guard !isTaking, now >= proposedAt + Self.pauses.lowerBound / 5 else { return false }
         proposedAt = now
