@@ -84,9 +84,8 @@ import WireFormat
         for node in 1...3 where node != follower {
             #expect(cluster.process(of: node) == processes[node - 1], "node \(node) never ended:\n\(cluster.words(of: node))")
         }
-        let words = (1...3).map { cluster.words(of: $0) }.joined()
         for line in ["the disk is full", "refusing posts", "the disk has space again"] {
-            #expect(words.contains(line), "\(line)")
+            try await eventually("a node logs \"\(line)\"") { (1...3).contains { cluster.words(of: $0).contains(line) } }
         }
         await client.shutdown()
         try await expect(Set(acknowledged).subtracting(consumed), at: cluster)
