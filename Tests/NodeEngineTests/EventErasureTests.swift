@@ -83,6 +83,26 @@ import WireFormat
         }
     }
 
+    @Test(arguments: [false, true]) func `no ended bulk operation keeps a reason, or a text in its filter`(areOld: Bool) throws {
+        var cluster = try ArchiveCluster()
+        try trash(0, "ann", &cluster)
+        for (filter, reason) in [("name=ann-name", nil), ("state=trashed", "ann has asked"), ("state=trashed", nil)] {
+            var request = BulkRequest(board: "default", filter: try JobFilter(filter), action: .restore)
+            (request.reason, request.worker) = (reason, "operator")
+            try cluster.write(.startBulk(request))
+            try cluster.pass(100)
+        }
+        if areOld { try addEvents(from: 1000, &cluster) }
+        #expect(try texts("ann has", at: 0, cluster) == ["ann has asked"])
+        try orderErasure(&cluster)
+        for node in cluster.nodes.indices {
+            #expect(try cluster.erase(at: node))
+            #expect(try texts("ann has", at: node, cluster) == [] && texts("operator", at: node, cluster) == ["operator"])
+            let kept = cluster.nodes[node].engine.state.machine.bulkOperations.map(\.request)
+            #expect(kept.map(\.reason) == [nil] && kept.map(\.filter.states) == [[.trashed]])
+        }
+    }
+
     @Test func `jobs that were purged in format 6 are erased once the cluster has format 7`() throws {
         var cluster = try ArchiveCluster(format: .six)
         try trash(0, "ann", &cluster)

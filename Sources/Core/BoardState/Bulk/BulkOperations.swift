@@ -28,6 +28,16 @@ struct BulkOperations: Sendable, Equatable {
         forget(over: remembered)
     }
 
+    /// Forgets the ended operations that began before a position, if their reason or filter may name a customer.
+    mutating func forgetTexts(before position: UInt64) {
+        all.removeAll { operation in
+            let request = operation.request
+            let hasText = request.reason != nil || request.filter.terms.contains { $0.field != .board && $0.value != nil }
+            return hasText && !operation.isRunning && operation.id < position
+        }
+        bytes = all.reduce(0) { $0 + $1.cost }
+    }
+
     private mutating func forget(over remembered: Int) {
         while all.count - running > remembered, let oldest = all.firstIndex(where: { !$0.isRunning }) {
             bytes -= all[oldest].cost
