@@ -4,7 +4,8 @@ import shutil
 
 import pytest
 from backlog_proof import JOBS, drain
-from disks import MIB, SmallDisks, claim_filler, grow_log, needs_root, try_post
+from burst_proof import Jobs, end
+from disks import MIB, SmallDisks, claim_filler, grow_log, needs_root, refusal, try_post
 from jobboard._nodes import wait_for
 from results_proof import job_id
 
@@ -70,3 +71,34 @@ def test_posts_are_refused_before_they_outgrow_a_full_follower_and_return_after_
         assert sorted(drain(cluster, JOBS)) == list(range(count))
         wait_for(lambda: post(cluster, count), "a post")
         wait_for(lambda: cluster.run(["check", "details"]).returncode == 0, "the end of the warning")
+
+
+@pytest.mark.parametrize("spare_mebibytes", [None, 40], ids=["the leader has plenty", "the leader has a little more"])
+def test_results_are_refused_before_they_outgrow_full_followers_and_posts_return_after_a_purge(spare_mebibytes):
+    results = Jobs("default", 500_000, 500_000, "result")
+    with SmallDisks(3, 400) as cluster:
+        endings = JOBS.begin(cluster.start_led_by(1), range(150))
+        leave_free(cluster, [2, 3], 0)
+        if spare_mebibytes:
+            cluster.fill_disk(1, leaving=spare_mebibytes * MIB)
+
+        def is_consumed(ending):
+            """The gateway repeats a refused call for some seconds, in which snapshots may make room."""
+            body = {"who": "w", "fence": ending["fence"], "result": results.details(len(consumed))}
+            status, answer = cluster.request(1, f"/v1/boards/default/jobs/{ending['uuid']}/consume", body)
+            assert status == 200 or "too few disks have room for this result" in answer["error"]["message"], answer
+            return status == 200
+
+        consumed = []
+        while is_consumed(endings[0]):
+            consumed.append(endings.pop(0)["uuid"])
+        assert consumed
+        # They can still release their logs.
+        wait_for(lambda: all(len(cluster.files(node, "segment-*")) <= 2 for node in (2, 3)), "snapshots of the followers")
+        for number, job in enumerate(consumed):
+            assert cluster.call(f"jobs/{job}")["result"] == results.details(number)
+        cluster.succeed("bulk", "purge", "state=complete", "--yes")
+        end(cluster, endings)
+        cluster.succeed("bulk", "purge", "state=complete", "--yes")
+        wait_for(lambda: not refusal(cluster, JOBS, 1000), "a post")
+        wait_for(lambda: all(cluster.taken(node, "details-*") <= 4 * MIB for node in cluster.nodes), "the space of ended jobs")

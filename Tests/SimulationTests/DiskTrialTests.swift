@@ -10,6 +10,6 @@ import Testing
         let seeds = (1...1000 as ClosedRange<UInt64>).filter { DiskTrial(seed: $0).trouble == trouble }
         for seed in seeds.prefix(runsProofs ? 50 : runsAllTests ? 3 : 2) { try DiskTrial(seed: seed).run(into: &tally) }
         #expect(tally.jobs > 0 && (tally.refusedPosts > 0) == (trouble != .oneFull))
-        #expect((tally.refusedResults > 0) == (trouble == .resultsOutgrowAll))
+        #expect((tally.refusedResults > 0) == trouble.hasLargeResults)
     }
 }

@@ -145,9 +145,7 @@ package struct Engine: Sendable {
         case .stalled: drive(.stalled)
         case .persisted(let number): drive(.persisted(upTo: number))
         case .loaded(let peer, let entries): drive(.loaded(for: peer, entries: entries))
-        case .diskReport(let disk):
-            report.disk = disk
-            room.intake.diskReported()
+        case .diskReport(let disk): take(disk)
         case .transfer(let peer, let transfer): receive(transfer, from: peer)
         case .snapshotTaken(let snapshot, let bytes): tookSnapshot(snapshot, storedBytes: bytes)
         case .snapshotUnreadable(let index, let reason): snapshotIsUnreadable(index, reason)

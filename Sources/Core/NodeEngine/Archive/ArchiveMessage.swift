@@ -54,6 +54,7 @@ package enum ArchiveMessage: Sendable, Equatable {
             writer.positions(report[part].synced)
             writer.bool(report[part].isBacklogged)
         }
+        if let room = report.roomForResults { writer.varint(room) }
     }
 
     private static func append(_ question: JournalQuestion, _ number: UInt64, to writer: inout ByteWriter) {
@@ -210,6 +211,7 @@ package enum ArchiveMessage: Sendable, Equatable {
         for part in ArchivePart.allCases {
             (report[part].synced, report[part].isBacklogged) = (try reader.positions(maxRanges: maxItems), try reader.bool())
         }
+        if reader.remaining > 0 { report.roomForResults = try reader.varint() }
         return report
     }
 

@@ -35,6 +35,8 @@ struct ArchiveReplicator: Sendable {
     private(set) var holdsBackWrites = false
     /// No reachable node has room to spare for finished jobs.
     private(set) var lacksRoom = false
+    /// What this node tells its peers of its disk.
+    var roomForResults: UInt64?
 
     /// `mark`: random, to tell this process's messages from an earlier one's.
     init(id: NodeID, _ settings: EngineSettings, mark: UInt64) {
@@ -211,6 +213,7 @@ struct ArchiveReplicator: Sendable {
     mutating func sendReport(_ context: ArchiveContext, isPeriodic: Bool = false, into effects: inout [EngineEffect]) {
         guard var report = reports.own else { return }
         for part in ArchivePart.allCases { report[part].isBacklogged = queue.backlogs[part] }
+        report.roomForResults = roomForResults
         reports.setOwn(report)
         let erased = erasure.erased(report[.finished], context)
         reports.send(erased: erased, wantsSync: wantsSync(context), isPeriodic: isPeriodic, context, into: &effects)
@@ -303,6 +306,9 @@ struct ArchiveReplicator: Sendable {
 
     /// The last report of a member, however old.
     func holding(_ part: ArchivePart, of node: NodeID) -> ArchiveReport.Holding? { reports.last(of: node)?[part] }
+
+    /// Nil for a silent peer.
+    func roomForResults(of peer: NodeID, now: UInt64) -> UInt64? { reports.fresh(of: peer, now: now)?.roomForResults }
 
     /// Whether a member has recently reported that its disk has no room for more files.
     func isAnyMemberShort(_ context: ArchiveContext) -> Bool {

@@ -46,6 +46,8 @@ package struct ArchiveReport: Sendable, Equatable {
     package var erased: UInt64 = 0
     /// It has something to let go of, once its peers have synced that.
     package var wantsSync = false
+    /// What further results may take of its disk; nil before format 7.
+    package var roomForResults: UInt64?
 
     package init() {}
 

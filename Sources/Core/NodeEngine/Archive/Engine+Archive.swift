@@ -30,6 +30,7 @@ extension Engine {
         if state.history.unrecorded ?? .max < erasedEvents, let page = state.takePage(onlyFull: false) {
             archive.submit(.write(page), into: &effects)
         }
+        if state.machine.format >= .seven { archive.roomForResults = roomForResults }
         let context = archiveContext
         let hidden = { [machine = state.machine] in machine.hiddenJobs(withSettings: $0) }
         for reader in archive.tick(context, hidden: hidden, into: &effects) { take(.unavailable, for: reader) }

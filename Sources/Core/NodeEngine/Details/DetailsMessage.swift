@@ -25,6 +25,7 @@ package enum DetailsMessage: Sendable, Equatable {
         case .report(let condition):
             writer.u8(Tag.report.rawValue)
             for flag in [condition.isWhole, condition.hasLosses, condition.isNearlyFull] { writer.bool(flag) }
+            if condition.wantsSnapshot { writer.bool(true) }
         case .question(let number, let references):
             writer.u8(Tag.question.rawValue)
             writer.varint(number)
@@ -54,8 +55,10 @@ package enum DetailsMessage: Sendable, Equatable {
         guard let tag = Tag(rawValue: try reader.u8()) else { throw WireError("an unknown message about details") }
         switch tag {
         case .report:
-            return .report(
-                DetailsCondition(isWhole: try reader.bool(), hasLosses: try reader.bool(), isNearlyFull: try reader.bool()))
+            var condition = DetailsCondition(
+                isWhole: try reader.bool(), hasLosses: try reader.bool(), isNearlyFull: try reader.bool())
+            if reader.remaining > 0 { condition.wantsSnapshot = try reader.bool() }
+            return .report(condition)
         case .question:
             var (number, references) = (try reader.varint(), [DetailsReference]())
             for _ in 0..<(try reader.count(minimumSize: 10, maximum: maxItems)) { references.append(try reader.reference()) }
@@ -78,6 +81,8 @@ package struct DetailsCondition: Sendable, Equatable {
     /// There are such details, and a member that has not answered for them may have them.
     package var hasLosses: Bool
     package var isNearlyFull: Bool
+    /// It has missed a snapshot that would have freed its files. Never before format 7.
+    package var wantsSnapshot = false
 
     package init(isWhole: Bool, hasLosses: Bool, isNearlyFull: Bool) {
         (self.isWhole, self.hasLosses, self.isNearlyFull) = (isWhole, hasLosses, isNearlyFull)

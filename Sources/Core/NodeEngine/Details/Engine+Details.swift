@@ -184,7 +184,11 @@ extension Engine {
         }
     }
 
-    mutating func reportCondition() { for peer in detailsPeers { effects.append(.details(.report(ownCondition), to: peer)) } }
+    mutating func reportCondition() {
+        var condition = ownCondition
+        condition.wantsSnapshot = wantsMissedSnapshot
+        for peer in detailsPeers { effects.append(.details(.report(condition), to: peer)) }
+    }
 
     private var ownCondition: DetailsCondition {
         DetailsCondition(

@@ -10,15 +10,15 @@ struct DiskIntake: Sendable {
     var hasRefusedResults = false
     /// What was posted since this round of heartbeats was sent.
     private var posts: (bytes: UInt64, since: UInt64) = (0, 0)
-    /// What was finished since the disk's last report, and since the one before. Neither may show that yet.
-    private var results: (now: UInt64, before: UInt64) = (0, 0)
+    /// What was finished since the disk's last report, and in the two intervals before.
+    private var results: (now: UInt64, before: UInt64, earlier: UInt64) = (0, 0, 0)
 
     /// `inFlight`: what was accepted and is not applied yet.
     mutating func heard(_ rounds: Replica.RoomRounds, inFlight: Int) {
         if rounds.confirmed > posts.since || rounds.sent < posts.since { posts = (UInt64(inFlight), rounds.sent) }
     }
 
-    mutating func diskReported() { results = (0, results.now) }
+    mutating func diskReported() { results = (0, results.now, results.before) }
 
     mutating func admitsPost(of bytes: Int, limit: UInt64) -> Bool {
         guard posts.bytes < limit else { return false }
@@ -26,13 +26,8 @@ struct DiskIntake: Sendable {
         return true
     }
 
-    /// `queued`: what the archive has yet to write. `room`: what the disk had for results at its last report.
-    mutating func admitsResult(of bytes: Int, queued: Int, room: UInt64) -> Bool {
-        guard max(results.now + results.before, UInt64(queued)) + UInt64(bytes) <= room else {
-            hasRefusedResults = true
-            return false
-        }
-        results.now += UInt64(bytes)
-        return true
-    }
+    /// What the disks' last reports may not show yet.
+    var recentResultBytes: UInt64 { results.now + results.before + results.earlier }
+
+    mutating func acceptedResult(of bytes: UInt64) { results.now += bytes }
 }

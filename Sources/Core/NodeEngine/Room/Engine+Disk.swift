@@ -47,14 +47,48 @@ extension Engine {
                 JobboardError(.overloaded, "a disk is nearly full, so posts are slowed down; try again shortly"), .waitingBytes
             )
         }
-        guard archive.lacksRoom, case .consume(let claim, _, _) = command, let job = state.machine.job(claim.job, on: claim.board)
+        guard archive.lacksRoom || room.disk.isShort, case .consume(let claim, _, _) = command,
+            let job = state.machine.job(claim.job, on: claim.board)
         else { return nil }
-        let bytes = StateCost.job + Int(job.referencedBytes) + job.details.count + facts.jsonBytes
-        let queued = archive.queue.bytes(of: .finished) + archive.queue.unreadBytes
-        guard !room.intake.admitsResult(of: bytes, queued: queued, room: diskRoom(for: .newResults)) else { return nil }
-        let text =
-            "no disk has room for this result now, so its job stays; if that lasts, \(DiskHeadroom.remedy(on: claim.board))"
+        let jobBytes = StateCost.job + job.details.count
+        let growth = max(0, facts.jsonBytes - jobBytes)
+        // A backlog may have outgrown a full node while others had room, and only a drain helps then.
+        guard growth > 0 || archive.lacksRoom else { return nil }
+        // The growth is in the newest snapshot, and in the next one while that is written.
+        let bytes = UInt64(jobBytes + Int(job.referencedBytes) + facts.jsonBytes + 2 * growth)
+        if hasMajorityRoom(forResults: room.intake.recentResultBytes + bytes) {
+            room.intake.acceptedResult(of: bytes)
+            return nil
+        }
+        room.intake.hasRefusedResults = true
+        let remedy = DiskHeadroom.remedy(on: claim.board)
+        let text = "too few disks have room for this result now, so its job stays; if that lasts, \(remedy)"
         return (JobboardError(.overloaded, text), .journalQueueBytes)
+    }
+
+    /// The log is released only once a majority has stored the results and can write a snapshot, so the leader's disk alone
+    /// doesn't decide.
+    private func hasMajorityRoom(forResults bytes: UInt64) -> Bool {
+        let own = roomForResults
+        guard state.machine.format >= .seven else { return bytes <= own }
+        return replica.configuration.isQuorum { voter in
+            bytes <= (voter == replica.id ? own : archive.roomForResults(of: voter, now: turn.now.monotonic) ?? 0)
+        }
+    }
+
+    var roomForResults: UInt64 {
+        let room = diskRoom(for: .newResults)
+        let queued = UInt64(archive.queue.bytes(of: .finished) + archive.queue.unreadBytes)
+        return room - min(room, queued)
+    }
+
+    /// A node that is short of space passes each report on, since the leader admits results by it.
+    mutating func take(_ disk: DiskReport) {
+        report.disk = disk
+        room.intake.diskReported()
+        guard state.machine.format >= .seven, archive.lacksRoom || replica.headroom != .ample else { return }
+        archive.roomForResults = roomForResults
+        archive.sendReport(archiveContext, into: &effects)
     }
 
     // MARK: Freeing
@@ -66,15 +100,28 @@ extension Engine {
         if replica.hasFollowerAwaitingSnapshot, schedule.wouldBeNew(now: now) { return true }
         let dead = schedule.details.endedBytes + schedule.details.purgedBytes
         if dead > 0 || schedule.details.isUncounted {
-            let areShort = room.disk.isShort || room.backlog.refusal == .disk || archive.isAnyMemberShort(archiveContext)
-            if schedule.wouldFreeDetails(areShort: areShort, keepsPurged: keepsPurgedDetails, now: now) { return true }
+            if schedule.wouldFreeDetails(areShort: isAnyDiskShort, keepsPurged: keepsPurgedDetails, now: now) { return true }
         }
+        if details.isInUse, schedule.allowsRepeat(now: now), isMarkMissed, isAnyDiskShort || !keepsPurgedDetails { return true }
         guard !room.disk.isShort else { return schedule.isDueForSpace(now: now) }
         if schedule.isBacklogDrained { return true }
         let areAmple = replica.areFollowersDisksAmple && diskRoom(for: .growth) > 0
         if schedule.wouldMakeRoom(now: now), !areAmple || archive.isAnyMemberShort(archiveContext) { return true }
         // A single voter has no peer to repair its log from, so it needs the second copy.
         return schedule.isDue(mayDefer: areAmple && !replica.members.isOnlyVoter, areAmple: areAmple)
+    }
+
+    private var isAnyDiskShort: Bool {
+        room.disk.isShort || room.backlog.refusal == .disk || archive.isAnyMemberShort(archiveContext)
+    }
+
+    private var isMarkMissed: Bool { wantsMissedSnapshot || replica.peers.contains { condition(of: $0)?.wantsSnapshot == true } }
+
+    /// The leader logs two marks to free the details of ended jobs. A node that has missed one still has a snapshot that names
+    /// them, and a quiet cluster would take no other.
+    var wantsMissedSnapshot: Bool {
+        snapshots.schedule.wouldMakeUpForMissedMark(fileBytes: details.upkeep.fileBytes, now: turn.now.monotonic)
+            && state.machine.format >= .seven && !replica.members.isOnlyVoter
     }
 
     /// A bulk purge may yet be undone, and its details take little of the free space.
@@ -109,6 +156,7 @@ extension Engine {
     mutating func headroomChanged(_ own: DiskHeadroom) {
         guard own != replica.headroom else { return }
         if own != .ample, snapshots.wasSkipped { snapshots.schedule.requestMark() }
+        if own > replica.headroom { snapshots.schedule.marks.forgetFailures() }
         // It has no peer to repair its only snapshot from.
         if own == .ample, replica.members.isOnlyVoter, snapshots.releasedThrough == replica.snapshot?.index {
             snapshots.schedule.wantMark(now: turn.now.monotonic)

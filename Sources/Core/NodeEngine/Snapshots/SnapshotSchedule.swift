@@ -10,6 +10,7 @@ struct SnapshotSchedule: Sendable {
     private let backlog: EngineSettings.Backlog
     private var growth: LogGrowth
     var details = DetailsGrowth()
+    var marks = MissedMarks()
     /// The entry of the last mark that this node proposed. No other is proposed until it is applied.
     private var proposedMark: LogIndex = 0
     /// A snapshot is being written.
@@ -72,6 +73,15 @@ struct SnapshotSchedule: Sendable {
         return dead >= due
             || isQuiet && (dead > max(least, details.liveBytes / 2) || details.isUncounted && details.liveBytes == 0)
     }
+
+    /// Whether this node lacks a snapshot of the last two marks, and that may be why its details files are mostly dead.
+    func wouldMakeUpForMissedMark(fileBytes: UInt64, now: UInt64) -> Bool {
+        !isTaking && marks.shouldBeRepeated && now >= details.endedAt + 2 * Self.pauses.lowerBound
+            && fileBytes > 2 * details.liveBytes + max(minimum / 64, UInt64(growth.jobBytes.now) / 16)
+    }
+
+    /// Whether the last mark is old enough that a follower may ask for another.
+    func allowsRepeat(now: UInt64) -> Bool { now >= proposedAt + Self.pauses.lowerBound }
 
     /// Whether jobs have ended whose space results are waiting for.
     func wouldAdmitResults(now: UInt64) -> Bool {
@@ -170,6 +180,7 @@ struct SnapshotSchedule: Sendable {
         isSecondUseful = hasUsedReserve || haveJobsHalved
         growth = LogGrowth(jobBytes: jobBytes)
         details.marked()
+        marks.passed()
         isMarkWanted = false
         return !exchange(&isTaking, with: true)
     }
@@ -183,7 +194,10 @@ struct SnapshotSchedule: Sendable {
     mutating func ended() { isTaking = false }
 
     /// There is a new newest snapshot, taken here or fetched.
-    mutating func kept(storedBytes: UInt64) { (newestBytes, unsavedBytes, marked) = (storedBytes, 0, (0, 0)) }
+    mutating func kept(storedBytes: UInt64) {
+        (newestBytes, unsavedBytes, marked) = (storedBytes, 0, (0, 0))
+        marks.kept()
+    }
 
     /// The state now comes from a fetched snapshot.
     mutating func installed(jobBytes: Int, details: DetailsGrowth = DetailsGrowth()) {

@@ -15,6 +15,10 @@ package struct DiskTrial: Sendable {
         case allFull
         /// The same with results that can't all fit, so that the laws collide.
         case resultsOutgrowAll
+        /// The same while the leader has more space than the others, or plenty.
+        case resultsOutgrowFollowers
+
+        package var hasLargeResults: Bool { self == .resultsOutgrowAll || self == .resultsOutgrowFollowers }
     }
 
     /// What has happened, which shows that the trials were not too easy.
@@ -45,8 +49,8 @@ package struct DiskTrial: Sendable {
     package init(seed: UInt64) {
         self.seed = seed
         random = SplitMix64(seed: seed, for: "disk trial")
-        trouble = Trouble.allCases[Int(seed % 4)]
-        size = (trouble == .oneFull || trouble == .neededFull ? [3, 3, 5] : [1, 1, 3])[Int(random.below(3))]
+        trouble = Trouble.allCases[Int(seed % 5)]
+        size = (trouble == .allFull || trouble == .resultsOutgrowAll ? [1, 1, 3] : [3, 3, 5])[Int(random.below(3))]
         hasDetailsFiles = random.below(3) > 0
     }
 
@@ -63,7 +67,7 @@ package struct DiskTrial: Sendable {
         if try !postUntilRefused(&run) { tally.refusedPosts += 1 }
         if random.below(3) == 0 { try restart(full, &run) }
         // Some jobs end without a worker.
-        if random.below(3) == 0, trouble != .resultsOutgrowAll { try purge(open.count / 2, &run) }
+        if random.below(3) == 0, !trouble.hasLargeResults { try purge(open.count / 2, &run) }
         while !open.isEmpty { try consumeSome(&run, &tally) }
         try awaitSpaceOfEndedJobs(&run)
         // Whatever is only in memory is lost now.
@@ -75,6 +79,8 @@ package struct DiskTrial: Sendable {
 
     private mutating func makeCluster() -> SimulatedCluster {
         let (segment, snapshotSegments) = (Int(Self.segmentBytes), [1, 1, 8][Int(random.below(3))])
+        // By default a board keeps a segment's worth of results in memory, and so in each snapshot.
+        let completedBytes = [segment / 4, segment, 8 * segment][Int(random.below(3))]
         var cluster = SimulatedCluster(seed: seed, nodes: size, plan: FaultPlan(), workload: .archiveOnly) { setup in
             setup.segmentBytes = Self.segmentBytes
             setup.settings.batchCommands = 64
@@ -83,7 +89,7 @@ package struct DiskTrial: Sendable {
             setup.settings.disk.ampleBytes = 16 * Self.segmentBytes
             setup.settings.archiveQueueBytes = segment / 2
             setup.settings.limits.largeDetailsBytes = hasDetailsFiles ? 1000 : .max
-            setup.settings.limits.completedBytes = segment / 4
+            setup.settings.limits.completedBytes = completedBytes
             (setup.settings.details.cacheBytes, setup.settings.details.unwrittenBytes) = (segment / 2, segment)
             (setup.settings.details.fileBytes, setup.settings.details.slackBytes) = (segment / 2, 2 * Self.segmentBytes)
             setup.settings.details.batchBytes = segment / 16
@@ -106,8 +112,13 @@ package struct DiskTrial: Sendable {
         case .oneFull: full = [Int(random.below(UInt64(size)))]
         case .neededFull: (full, absent) = ([followers[0]], followers.suffix(size / 2))
         case .allFull, .resultsOutgrowAll: full = run.runningNodes
+        case .resultsOutgrowFollowers: full = followers
         }
         for node in full { run.leave(random.below(2) * random.below(4 * Self.segmentBytes), freeAt: node) }
+        guard trouble == .resultsOutgrowFollowers, random.below(3) > 0 else { return }
+        let leader = try run.leaderOffset()
+        run.leave((4 + random.below(8)) * Self.segmentBytes, freeAt: leader)
+        full.append(leader)
     }
 
     private mutating func separateAbsentNodes(_ run: inout RoomRun) throws {
@@ -181,9 +192,10 @@ package struct DiskTrial: Sendable {
             do {
                 _ = try insist(on: consume, &run)
             } catch let error as Violation {
-                guard trouble == .resultsOutgrowAll, !full.isEmpty, run.wasOverloaded else { throw error }
+                guard trouble.hasLargeResults, !full.isEmpty, run.wasOverloaded else { throw error }
                 tally.refusedResults += 1
                 try checkResults(at: try run.leaderOffset(), &run)
+                guard random.below(2) == 0 else { return try purge(open.count, &run) }
                 for node in exchange(&full, with: []) { run.leave(1 << 30, freeAt: node) }
                 _ = try insist(on: consume, &run)
             }
@@ -207,7 +219,7 @@ package struct DiskTrial: Sendable {
         RoomTrial.text(of: 1000 + Int((job.low &* 7919 &+ seed) % 15_000), seed: job.low)
     }
     private func result(of job: JobID) -> [UInt8] {
-        RoomTrial.text(of: trouble == .resultsOutgrowAll ? 40_000 : 20, seed: ~job.low)
+        RoomTrial.text(of: trouble.hasLargeResults ? 40_000 : 20, seed: ~job.low)
     }
 
     // MARK: Checks
@@ -228,14 +240,16 @@ package struct DiskTrial: Sendable {
     }
 
     /// The third law, while the disks are still full: every node that can be reached follows, and the backlog's files go.
+    /// Large results may fit on a majority only.
     private func awaitSpaceOfEndedJobs(_ run: inout RoomRun) throws {
         let present = run.runningNodes.filter { !absent.contains($0) }
         try run.wait(for: "the space of ended jobs") { cluster in
-            present.allSatisfy { node in
+            let recovered = present.count { node in
                 guard let engine = cluster.nodes[node].engine else { return false }
                 return engine.state.index == cluster.checker.reference.state.index && engine.replica.headroom > .exhausted
                     && cluster.nodes[node].bytes(ofFiles: "details-") <= Self.segmentBytes / 2
             }
+            return recovered >= (trouble.hasLargeResults ? size / 2 + 1 : present.count)
         }
     }
 

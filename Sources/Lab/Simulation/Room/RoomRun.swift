@@ -134,7 +134,7 @@ struct RoomRun {
                 wasOverloaded = answers.allSatisfy {
                     if case .failed(let error) = $0 { error.code == .overloaded } else { false }
                 }
-                throw Violation("writes keep failing: \(answers.filter { $0.commandOutcome == nil })")
+                throw Violation("writes keep failing: \(answers.filter { $0.commandOutcome == nil })\n\(description)")
             }
             try pass(milliseconds: 50)
         }
