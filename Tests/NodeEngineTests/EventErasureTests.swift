@@ -98,8 +98,9 @@ import WireFormat
         for node in cluster.nodes.indices {
             #expect(try cluster.erase(at: node))
             #expect(try texts("ann has", at: node, cluster) == [] && texts("operator", at: node, cluster) == ["operator"])
-            let kept = cluster.nodes[node].engine.state.machine.bulkOperations.map(\.request)
-            #expect(kept.map(\.reason) == [nil] && kept.map(\.filter.states) == [[.trashed]])
+            let kept = cluster.nodes[node].engine.state.machine.bulkOperations
+            #expect(kept.map(\.request.reason) == [nil, nil, nil] && kept.map(\.changed) == [0, 0, 1])
+            #expect(kept.map(\.request.filter.terms) == [[.state([.trashed])], [.state([.trashed])], [.name("(erased)")]])
         }
     }
 

@@ -28,13 +28,9 @@ struct BulkOperations: Sendable, Equatable {
         forget(over: remembered)
     }
 
-    /// Forgets the ended operations that began before a position, if their reason or filter may name a customer.
-    mutating func forgetTexts(before position: UInt64) {
-        all.removeAll { operation in
-            let request = operation.request
-            let hasText = request.reason != nil || request.filter.terms.contains { $0.field != .board && $0.value != nil }
-            return hasText && !operation.isRunning && operation.id < position
-        }
+    /// For the ended operations that began before a position, since their reasons and filters may name a customer.
+    mutating func eraseTexts(before position: UInt64) {
+        all = all.map { $0.isRunning || $0.id >= position ? $0 : $0.withoutTexts }
         bytes = all.reduce(0) { $0 + $1.cost }
     }
 
@@ -43,5 +39,19 @@ struct BulkOperations: Sendable, Equatable {
             bytes -= all[oldest].cost
             all.remove(at: oldest)
         }
+    }
+}
+
+extension BulkOperation {
+    /// One condition stands for those with a text, or the operation would seem to have been meant for all jobs.
+    fileprivate var withoutTexts: BulkOperation {
+        var request = request
+        let kept = request.filter.terms.filter { $0.field == .board || $0.value == nil }
+        if kept.count < request.filter.terms.count { request.filter = JobFilter(kept + [.name("(erased)")]) }
+        request.reason = nil
+        var erased = BulkOperation(id: id, request, startedOn: startedOn, expected: expected)
+        (erased.state, erased.endedOn, erased.resumesOn) = (state, endedOn, resumesOn)
+        (erased.examined, erased.changed, erased.skipped, erased.cursor) = (examined, changed, skipped, cursor)
+        return erased
     }
 }

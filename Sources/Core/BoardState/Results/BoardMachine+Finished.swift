@@ -117,7 +117,7 @@ extension BoardMachine {
     mutating func adopt(_ plan: ArchivePlan, for part: ArchivePart) {
         if part == .events, format.has(.erasedEvents), plan.erased > archive[part]?.erased ?? 0 {
             eventErasure = plan.erased
-            bulk.forgetTexts(before: plan.erased)
+            bulk.eraseTexts(before: plan.erased)
         }
         archive[part] = plan
         if part == .finished, plan.erased > 0 { purges.forget(before: plan.erased) }

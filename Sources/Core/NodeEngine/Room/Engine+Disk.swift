@@ -6,6 +6,8 @@ import WireFormat
 extension Engine {
     /// For this many milliseconds after a bulk purge, its details are no reason for a snapshot, so that it can be undone.
     private static let undoTime: Int64 = 3_600_000
+    /// If all complete jobs in memory have results of this many bytes, they take a quarter of the reserve, by default.
+    private static let harmlessGrowth = 2048
 
     /// With the sizes of this moment, rounded up so that it seldom changes.
     package var diskBudget: DiskBudget {
@@ -53,7 +55,7 @@ extension Engine {
         let jobBytes = StateCost.job + job.details.count
         let growth = max(0, facts.jsonBytes - jobBytes)
         // A backlog may have outgrown a full node while others had room, and only a drain helps then.
-        guard growth > 0 || archive.lacksRoom else { return nil }
+        guard growth > Self.harmlessGrowth || archive.lacksRoom else { return nil }
         // The growth is in the newest snapshot, and in the next one while that is written.
         let bytes = UInt64(jobBytes + Int(job.referencedBytes) + facts.jsonBytes + 2 * growth)
         if hasMajorityRoom(forResults: room.intake.recentResultBytes + bytes) {

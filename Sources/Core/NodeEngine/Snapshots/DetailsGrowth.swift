@@ -17,6 +17,7 @@ struct DetailsGrowth: Sendable {
 
     /// When details in files last ended or were purged, in monotonic milliseconds.
     private(set) var endedAt: UInt64 = 0
+    private(set) var marksSinceEnd = 0
 
     init(liveBytes: Int = 0, hasFiles: Bool = false) { (self.liveBytes, isUncounted) = (UInt64(liveBytes), hasFiles) }
 
@@ -24,7 +25,10 @@ struct DetailsGrowth: Sendable {
     var purgedBytes: UInt64 { purged.now + purged.before }
 
     mutating func add(_ step: Step, blockBytes: Int, liveBytes: Int, now: UInt64) {
-        if step.ended + step.purged > 0 { endedAt = now }
+        if step.ended + step.purged > 0 {
+            endedAt = now
+            marksSinceEnd = 0
+        }
         loggedBytes += UInt64(min(step.added, blockBytes))
         ended.now += UInt64(step.ended)
         purged.now += UInt64(step.purged)
@@ -33,5 +37,6 @@ struct DetailsGrowth: Sendable {
 
     mutating func marked() {
         (loggedBytes, ended, purged, isUncounted) = (0, (0, ended.now), (0, purged.now), false)
+        marksSinceEnd += 1
     }
 }

@@ -80,8 +80,11 @@ struct SnapshotSchedule: Sendable {
             && fileBytes > 2 * details.liveBytes + max(minimum / 64, UInt64(growth.jobBytes.now) / 16)
     }
 
-    /// Whether the last mark is old enough that a follower may ask for another.
-    func allowsRepeat(now: UInt64) -> Bool { now >= proposedAt + Self.pauses.lowerBound }
+    /// Whether the last mark is old enough to be repeated for a node that has missed it. The pause doubles once that should have
+    /// helped, since slow nodes may keep missing each other's marks.
+    func allowsRepeat(now: UInt64) -> Bool {
+        now >= proposedAt + min(Self.pauses.lowerBound << min(16, max(0, details.marksSinceEnd - 3)), Self.pauses.upperBound)
+    }
 
     /// Whether jobs have ended whose space results are waiting for.
     func wouldAdmitResults(now: UInt64) -> Bool {

@@ -219,7 +219,7 @@ package struct DiskTrial: Sendable {
         RoomTrial.text(of: 1000 + Int((job.low &* 7919 &+ seed) % 15_000), seed: job.low)
     }
     private func result(of job: JobID) -> [UInt8] {
-        RoomTrial.text(of: trouble.hasLargeResults ? 40_000 : 20, seed: ~job.low)
+        RoomTrial.text(of: trouble.hasLargeResults ? 40_000 : trouble == .neededFull ? 1000 : 20, seed: ~job.low)
     }
 
     // MARK: Checks
