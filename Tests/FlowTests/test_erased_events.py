@@ -8,7 +8,8 @@ pytestmark = pytest.mark.long
 
 
 def fail_and_trash(cluster, customer):
-    job = cluster.call("jobs", {"name": f"{customer}-name", "key": f"{customer}-key", "tags": [f"{customer}-tag"]})["uuid"]
+    texts = {field: f"{customer}-{field}" for field in ("name", "key", "group")}
+    job = cluster.call("jobs", texts | {"tags": [f"{customer}-tag"]})["uuid"]
     cluster.call(f"jobs/{job}/claim", {"who": f"{customer}-owner"})
     cluster.call(f"jobs/{job}/abandon", {"who": f"{customer}-owner", "failure": f"no mailbox {customer}-address"})
     cluster.succeed("trash", job, "--reason", f"{customer}-reason")
@@ -21,8 +22,8 @@ def test_history_events_files_and_later_backups_have_no_text_of_an_erased_job():
         old, other = fail_and_trash(cluster, "erased"), fail_and_trash(cluster, "kept")
         cluster.post_all([{"name": "filler"}] * 1000, "filler")
         recent = fail_and_trash(cluster, "erased")
-        for job in (old, recent):
-            cluster.succeed("purge", job, "--yes")
+        cluster.succeed("purge", old, "--yes")
+        cluster.succeed("bulk", "purge", "tag=erased-tag", "--reason", "erased-request", "--yes", "--wait")
         before = list(cluster.events("default", 1))
         assert "erased-address" in cluster.succeed("history", old).stdout
         cluster.succeed("erase-purged", "--yes")
@@ -44,3 +45,11 @@ def test_history_events_files_and_later_backups_have_no_text_of_an_erased_job():
             assert files_with(b"erased-", folder) == [] != files_with(b"kept-address", folder)
         cluster.start()
         check_answers()
+        assert "name=(erased)" in cluster.succeed("bulk", "list").stdout
+        # The batch has still failed, and its group can be used again.
+        assert cluster.call("jobs", {"name": "end", "after_group": "erased-group"})["state"] == "TRASHED"
+        assert cluster.call("jobs", {"name": "part", "group": "erased-group"})["state"] == "UNCLAIMED"
+        cluster.succeed("erase-purged", "--yes")
+        cluster.kill()
+        cluster.start()
+        assert cluster.call("claim", {"who": "w"})["jobs"][0]["name"] == "part"

@@ -16,7 +16,7 @@ import Testing
         #expect(room.diskRefusal(of: claim, own: .reserve) == nil)
         room.disk = .exhausted
         #expect(room.diskRefusal(of: claim, own: .exhausted)?.message.hasPrefix("the leader's disk") == true)
-        #expect(room.diskRefusal(of: claim, own: .ample)?.message.hasPrefix("too many nodes' disks") == true)
+        #expect(room.diskRefusal(of: claim, own: .ample)?.message.hasPrefix("too many nodes are down") == true)
     }
 
     @Test func `operators are told once when a leader begins to refuse posts, and once when it stops`() {

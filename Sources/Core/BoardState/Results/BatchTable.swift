@@ -1,3 +1,5 @@
+import Primitives
+
 /// The batches of all boards. Those of groups that exist always stay. Of the others, each board keeps a limited number.
 struct BatchTable: Sendable {
     /// Closed batches are forgotten first, since no further part belongs to them.
@@ -24,13 +26,33 @@ struct BatchTable: Sendable {
     private(set) var bytes = 0
 
     subscript(key: GroupKey) -> Batch? {
-        get { records[key] }
+        get { records[key] ?? records[key.erased] }
         set {
-            let old = records[key]
-            if let entry = Idle(old, key.name) { idle[key.board]?.remove(entry) }
-            if let entry = Idle(newValue, key.name) { idle[key.board, default: SortedPages()].insert(entry) }
-            bytes += ((newValue == nil ? 0 : 1) - (old == nil ? 0 : 1)) * (StateCost.batch + key.name.utf8.count)
-            records[key] = newValue
+            guard records[key] == nil, case let erased = key.erased, records[erased] != nil else {
+                return store(newValue, for: key)
+            }
+            // A group that has jobs again has its name again.
+            store(nil, for: erased)
+            store(newValue, for: newValue?.idleSince == nil ? key : erased)
+        }
+    }
+
+    private mutating func store(_ batch: Batch?, for key: GroupKey) {
+        let old = records[key]
+        if let entry = Idle(old, key.name) { idle[key.board]?.remove(entry) }
+        if let entry = Idle(batch, key.name) { idle[key.board, default: SortedPages()].insert(entry) }
+        bytes += ((batch == nil ? 0 : 1) - (old == nil ? 0 : 1)) * (StateCost.batch + key.name.utf8.count)
+        records[key] = batch
+    }
+
+    /// The name of a group without jobs may be all that is left of a customer. Its count must stay, or a purge would turn a
+    /// failure into a success.
+    mutating func eraseNames() {
+        var named: [(key: GroupKey, batch: Batch)] = []
+        records.forEach { if $1.idleSince != nil, !$0.isErased { named.append(($0, $1)) } }
+        for (key, batch) in named.sorted(by: { $0.batch.series < $1.batch.series }) {
+            store(nil, for: key)
+            store(batch, for: key.erased)
         }
     }
 
@@ -59,6 +81,17 @@ struct BatchTable: Sendable {
         guard let entries = idle.removeValue(forKey: board) else { return }
         entries.forEach { self[GroupKey(board: board, name: $0.name)] = nil }
     }
+}
+
+extension GroupKey {
+    /// With a hash in place of the name. No group's name has a control character.
+    fileprivate var erased: GroupKey {
+        var name = name
+        let hash = name.withUTF8 { XXH64.checksum(UnsafeRawBufferPointer($0)) }
+        return GroupKey(board: board, name: "\0" + String(hash, radix: 36))
+    }
+
+    fileprivate var isErased: Bool { name.utf8.first == 0 }
 }
 
 /// The count of the jobs that were posted to a group. A batch ends once a dependant has seen the group empty; the next job that

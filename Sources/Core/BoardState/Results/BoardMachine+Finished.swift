@@ -118,6 +118,7 @@ extension BoardMachine {
         if part == .events, format.has(.erasedEvents), plan.erased > archive[part]?.erased ?? 0 {
             eventErasure = plan.erased
             bulk.eraseTexts(before: plan.erased)
+            batches.eraseNames()
         }
         archive[part] = plan
         if part == .finished, plan.erased > 0 { purges.forget(before: plan.erased) }

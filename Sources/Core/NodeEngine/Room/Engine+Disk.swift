@@ -63,7 +63,7 @@ extension Engine {
             return nil
         }
         room.intake.hasRefusedResults = true
-        let remedy = DiskHeadroom.remedy(on: claim.board)
+        let remedy = "free some space, or \(DiskHeadroom.purgeAdvice(on: claim.board))"
         let text = "too few disks have room for this result now, so its job stays; if that lasts, \(remedy)"
         return (JobboardError(.overloaded, text), .journalQueueBytes)
     }

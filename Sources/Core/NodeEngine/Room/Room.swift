@@ -20,7 +20,7 @@ struct Room: Sendable {
     /// Why the command can't be written for want of disk space; nil if it can. `own`: the headroom of this node, the leader.
     func diskRefusal(of command: CommandFacts, own: DiskHeadroom) -> JobboardError? {
         guard disk.isShort else { return nil }
-        let fullDisk = own == disk ? "the leader's disk is" : "too many nodes' disks are"
+        let fullDisk = own == disk ? "the leader's disk is" : "too many nodes are down, or their disks are"
         if disk == .exhausted {
             return JobboardError(
                 .readOnly, "\(fullDisk) full and the reserve is used up; all writes are refused until space is freed")
