@@ -81,7 +81,7 @@ package struct DetailsCondition: Sendable, Equatable {
     /// There are such details, and a member that has not answered for them may have them.
     package var hasLosses: Bool
     package var isNearlyFull: Bool
-    /// It has missed a snapshot that would have freed its files. Never before format 7.
+    /// A further snapshot would free its files. Never before format 7.
     package var wantsSnapshot = false
 
     package init(isWhole: Bool, hasLosses: Bool, isNearlyFull: Bool) {

@@ -186,7 +186,7 @@ extension Engine {
 
     mutating func reportCondition() {
         var condition = ownCondition
-        condition.wantsSnapshot = wantsMissedSnapshot
+        condition.wantsSnapshot = wantsFurtherMark
         for peer in detailsPeers { effects.append(.details(.report(condition), to: peer)) }
     }
 

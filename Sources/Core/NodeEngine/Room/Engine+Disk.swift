@@ -104,7 +104,7 @@ extension Engine {
         if dead > 0 || schedule.details.isUncounted {
             if schedule.wouldFreeDetails(areShort: isAnyDiskShort, keepsPurged: keepsPurgedDetails, now: now) { return true }
         }
-        if details.isInUse, schedule.allowsRepeat(now: now), isMarkMissed, isAnyDiskShort || !keepsPurgedDetails { return true }
+        if details.isInUse, schedule.allowsRepeat(now: now), isMarkAsked, isAnyDiskShort || !keepsPurgedDetails { return true }
         guard !room.disk.isShort else { return schedule.isDueForSpace(now: now) }
         if schedule.isBacklogDrained { return true }
         let areAmple = replica.areFollowersDisksAmple && diskRoom(for: .growth) > 0
@@ -117,12 +117,13 @@ extension Engine {
         room.disk.isShort || room.backlog.refusal == .disk || archive.isAnyMemberShort(archiveContext)
     }
 
-    private var isMarkMissed: Bool { wantsMissedSnapshot || replica.peers.contains { condition(of: $0)?.wantsSnapshot == true } }
+    private var isMarkAsked: Bool { wantsFurtherMark || replica.peers.contains { condition(of: $0)?.wantsSnapshot == true } }
 
     /// The leader logs two marks to free the details of ended jobs. A node that has missed one still has a snapshot that names
     /// them, and a quiet cluster would take no other.
-    var wantsMissedSnapshot: Bool {
-        snapshots.schedule.wouldMakeUpForMissedMark(fileBytes: details.upkeep.fileBytes, now: turn.now.monotonic)
+    var wantsFurtherMark: Bool {
+        snapshots.schedule.wouldFreeOwnDetails(
+            fileBytes: details.upkeep.fileBytes, isShort: replica.headroom != .ample, now: turn.now.monotonic)
             && state.machine.format >= .seven && !replica.members.isOnlyVoter
     }
 

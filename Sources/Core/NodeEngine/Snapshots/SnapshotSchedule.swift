@@ -74,9 +74,11 @@ struct SnapshotSchedule: Sendable {
             || isQuiet && (dead > max(least, details.liveBytes / 2) || details.isUncounted && details.liveBytes == 0)
     }
 
-    /// Whether this node lacks a snapshot of the last two marks, and that may be why its details files are mostly dead.
-    func wouldMakeUpForMissedMark(fileBytes: UInt64, now: UInt64) -> Bool {
-        !isTaking && marks.shouldBeRepeated && now >= details.endedAt + 2 * Self.pauses.lowerBound
+    /// Whether this node's details files are mostly dead, and a further mark may change that. It may have missed one. Or its disk
+    /// `isShort`, so that it stored details late, and its files have more to free than the leader's.
+    func wouldFreeOwnDetails(fileBytes: UInt64, isShort: Bool, now: UInt64) -> Bool {
+        !isTaking && (marks.shouldBeRepeated || isShort && details.marksSinceEnd < 3)
+            && now >= details.endedAt + 2 * Self.pauses.lowerBound
             && fileBytes > 2 * details.liveBytes + max(minimum / 64, UInt64(growth.jobBytes.now) / 16)
     }
 
