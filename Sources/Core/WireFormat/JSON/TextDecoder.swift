@@ -73,7 +73,8 @@ package struct TextDecoder: Sendable {
             throw WireError("this is a workbook or an archive, not text; save the sheet as CSV")
         }
         if bytes.starts(with: [0x1f, 0x8b]) { throw WireError("this is compressed with gzip; decompress it first") }
-        if bytes.prefix(4).contains(0) || bytes.prefix(while: { $0 != 0x0a }).contains(0) {
+        // A batch of jobs is one long line, and its start tells as much.
+        if bytes.prefix(4).contains(0) || bytes.prefix(1024).prefix(while: { $0 != 0x0a }).contains(0) {
             throw WireError("the text has zero bytes; save it as UTF-8, or as UTF-16 or UTF-32 with a byte order mark")
         }
         return fallback
