@@ -61,7 +61,7 @@ struct StoredMessageTests {
             StoredMessages only for a new command or a new format.
             """
         let stored = Set(StoredMessages.all + StoredMessages.ofFormatTwo + StoredMessages.ofFormatFour).union(
-            StoredMessages.ofFormatFive + StoredMessages.ofFormatSix)
+            StoredMessages.ofFormatFive + StoredMessages.ofFormatSix + StoredMessages.ofFormatSeven)
         #expect(stored.subtracting(found).sorted() == [], why)
         #expect(found.subtracting(stored).sorted() == [], why)
     }

@@ -6,18 +6,8 @@ import WireFormat
 /// A node's part in keeping the archive whole. It takes pages, ticks, and what its files and its peers report, and returns
 /// effects. Whatever the node's files discard, it has allowed. See `Docs/Design/Archive.md`.
 struct ArchiveReplicator: Sendable {
-    /// When each of the periodic tasks is due, in monotonic milliseconds.
-    private struct Schedule: Sendable {
-        /// Nil during a round.
-        var nextUpkeep: UInt64? = 0
-        var nextReport: UInt64 = 0
-        var nextPlan: UInt64 = 0
-        /// An earlier process may have left files unsynced.
-        var isFirstUpkeep = true
-    }
-
     private let interval: UInt64
-    private var schedule = Schedule()
+    private var schedule = ArchiveSchedule()
     private(set) var queue: ArchiveQueue
     private var syncs = ArchiveSyncs()
     private var reports: ArchiveReports

@@ -29,9 +29,8 @@ struct SnapshotSchedule: Sendable {
     private var proposedAt: UInt64 = 0
     /// A node needs a snapshot although the log has not grown.
     private(set) var isMarkWanted = false
-    /// When that can be asked for again.
-    private var nextRequest: UInt64 = 0
-    private var requestPause = Self.pauses.lowerBound
+    /// When that can be asked for again, and the pause after that.
+    private var request: (next: UInt64, pause: UInt64) = (0, Self.pauses.lowerBound)
 
     /// Milliseconds between marks for which the log has not grown. The pause doubles while nodes keep asking: one that can't
     /// write a snapshot must not make all others write theirs again and again.
@@ -147,10 +146,10 @@ struct SnapshotSchedule: Sendable {
     func allowsMark(applied: LogIndex, mayReplace: Bool = false) -> Bool { (!isTaking || mayReplace) && proposedMark <= applied }
 
     mutating func wantMark(now: UInt64) {
-        guard now >= nextRequest else { return }
-        if now - nextRequest > Self.pauses.upperBound { requestPause = Self.pauses.lowerBound }
-        (isMarkWanted, nextRequest) = (true, now + requestPause)
-        requestPause = min(2 * requestPause, Self.pauses.upperBound)
+        guard now >= request.next else { return }
+        if now - request.next > Self.pauses.upperBound { request.pause = Self.pauses.lowerBound }
+        (isMarkWanted, request.next) = (true, now + request.pause)
+        request.pause = min(2 * request.pause, Self.pauses.upperBound)
     }
 
     /// An operator needs one now.
