@@ -165,7 +165,8 @@ extension SimulatedCluster {
         note(UInt64(node), engine.replica.term, engine.replica.commit, engine.state.machine.lastPosition, UInt64(effects.count))
         for effect in keepingWatchesInOrder(effects) {
             try perform(effect, at: node, engine)
-            if case .raiseFolder = effect, !nodes[node].isRunning { return }
+            // A disk error may have ended the process, and the next one must not inherit its work.
+            guard nodes[node].isRunning else { return }
         }
         if nodes[node].journal.isKept, engine.state.machine.hasArchive, checker.discards.nodes[node]?.start == nil {
             checker.discards.nodes[node, default: .init()].start = nodes[node].engine?.state.history.nextPosition
