@@ -217,8 +217,14 @@ def test_a_misfit_that_is_deployed_anyway_holds_its_jobs_until_it_is_rolled_back
         awaited(node, job, "reply[0]")
     assert "race 'reply'" in check(node, new).stdout
     node.succeed("signal", job, "yes")
-    with working(node, new):
-        held = until(node, job, "held")
+
+    def held_after_a_stop() -> Any:
+        """A worker that stops while it tries the job again gives it back without a hold."""
+        with working(node, new):
+            until(node, job, "held")
+        return "held" in (found := show(node, job)) and found
+
+    held = wait_for(held_after_a_stop, "a hold")
     assert (held["failures"], held["strict"]) == (0, "required") and not (node.folder / "after").exists()
     for command in (["show", job], ["list"], ["explain", job]):
         assert "race 'reply'" in table(node, *command)
