@@ -80,6 +80,19 @@ import WireFormat
         #expect(effects.contains { if case .release(last.index) = $0 { true } else { false } } == !isCorrupt)
     }
 
+    @Test func `a node asks for marks until it has the snapshots of two in a row`() {
+        var marks = MissedMarks()
+        func askAfter(marks count: Int, isKept: Bool = true) -> Bool {
+            for _ in 0..<count { marks.passed() }
+            if isKept { marks.kept() }
+            return marks.shouldBeRepeated
+        }
+        #expect([1, 1, 2, 1, 1].map { askAfter(marks: $0) } == [true, false, true, true, false])
+        #expect([1, 1, 1].map { askAfter(marks: $0, isKept: false) } == [true, true, false])
+        marks.forgetFailures()
+        #expect(marks.shouldBeRepeated)
+    }
+
     @Test func `uses run short in their order, whatever the sizes`() {
         var random = SplitMix64(seed: 1)
         for _ in 0..<1000 {

@@ -13,7 +13,7 @@ package struct DiskBudget: Sendable, Equatable {
         case archive
         /// Posts, spare segments, details, and the rest of the archive.
         case ordinary
-        /// Further results, while no node has room for them. This and all later uses draw on the reserve.
+        /// Further results, which need room on a majority. This and all later uses draw on the reserve.
         case newResults
         /// Details that a majority can't store without this node.
         case neededDetails

@@ -240,16 +240,14 @@ package struct DiskTrial: Sendable {
     }
 
     /// The third law, while the disks are still full: every node that can be reached follows, and the backlog's files go.
-    /// Large results may fit on a majority only.
     private func awaitSpaceOfEndedJobs(_ run: inout RoomRun) throws {
         let present = run.runningNodes.filter { !absent.contains($0) }
         try run.wait(for: "the space of ended jobs") { cluster in
-            let recovered = present.count { node in
+            present.allSatisfy { node in
                 guard let engine = cluster.nodes[node].engine else { return false }
                 return engine.state.index == cluster.checker.reference.state.index && engine.replica.headroom > .exhausted
                     && cluster.nodes[node].bytes(ofFiles: "details-") <= Self.segmentBytes / 2
             }
-            return recovered >= (trouble.hasLargeResults ? size / 2 + 1 : present.count)
         }
     }
 
