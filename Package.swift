@@ -221,13 +221,6 @@ if Context.environment["JOBBOARD_DOCUMENTATION"] != nil {
     package.dependencies.append(.package(url: "https://github.com/swiftlang/swift-docc-plugin", from: "1.5.0"))
 }
 
-// How long a snapshot holds up a turn: no throughput but a longest time, for which that library has no use.
-if Context.environment["JOBBOARD_STALLS"] != nil {
-    package.targets.append(
-        .executableTarget(
-            name: "SnapshotStalls", dependencies: engine, path: "Benchmarks/SnapshotStalls", swiftSettings: rules))
-}
-
 // The fuzzer, for `Scripts/fuzz`: our modules with libFuzzer's instrumentation and the address sanitizer's, libraries as
 // they are. It has a scratch path of its own, since these flags change every module of ours.
 if Context.environment["JOBBOARD_FUZZ"] != nil {

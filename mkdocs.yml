@@ -26,6 +26,7 @@ nav:
       - Jobs.md
       - Flow.md
       - Workflows.md
+      - Conversations.md
       - WorkflowRecipes.md
       - Recipes.md
       - Guarantees.md
@@ -38,6 +39,7 @@ nav:
       - TaskFlow.md
       - Other frameworks: PythonFrameworks.md
       - Example: ../Examples/Shop/README.md
+      - Agent example: ../Examples/Agent/README.md
   - Other languages:
       - TypeScript.md
       - TypeScript example: ../Examples/TypeScript/README.md

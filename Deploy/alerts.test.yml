@@ -585,3 +585,30 @@ tests:
           - exp_labels: {cluster: c, board: a, severity: warning}
             exp_annotations: {summary: "Workers can't go on with jobs of board a; 'jobboard explain' says why."}
       - {eval_time: 25m, alertname: JobboardWorkflowsHeld, exp_alerts: []}
+  # A provider is down from minute 5 to 30, and 20 workflows of board agent are suspended in the backoff of a step, which grows to
+  # five minutes. Board new has never consumed a job. The others have one burst, one bad job, and a small share of failures.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_events_total{cluster="c", node="1", board="agent", event="FAILED"}', values: "_x5 120 140 160x2 180x3 200x4 220x4 240x4 260x20"}
+      - {series: 'jobboard_events_total{cluster="c", node="2", board="agent", event="FAILED"}', values: "_x5 120 140 160x2 180x3 200x4 220x4 240x4 260x20"}
+      - {series: 'jobboard_events_total{cluster="c", node="1", board="agent", event="CONSUMED"}', values: "0+20x4 80x25 100+20x15"}
+      - {series: 'jobboard_events_total{cluster="c", node="1", board="new", event="FAILED"}', values: "_x5 4+4x25 104x15"}
+      - {series: 'jobboard_events_total{cluster="c", node="1", board="burst", event="FAILED"}', values: "0x5 500x40"}
+      - {series: 'jobboard_events_total{cluster="c", node="1", board="one", event="FAILED"}', values: "0 6 7 8x1 9x3 10x4 11x4 12x4 13x20"}
+      - {series: 'jobboard_events_total{cluster="c", node="1", board="busy", event="FAILED"}', values: "0+20x45"}
+      - {series: 'jobboard_events_total{cluster="c", node="1", board="busy", event="CONSUMED"}', values: "0+1000x45"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: JobboardJobsFailing, exp_alerts: []}
+      - eval_time: 16m
+        alertname: JobboardJobsFailing
+        exp_alerts:
+          - &agent
+            exp_labels: {cluster: c, board: agent, severity: warning}
+            exp_annotations: {summary: "Jobs or their steps keep failing: jobboard list 'failures>=1' --board agent"}
+      - eval_time: 29m
+        alertname: JobboardJobsFailing
+        exp_alerts:
+          - *agent
+          - exp_labels: {cluster: c, board: new, severity: warning}
+            exp_annotations: {summary: "Jobs or their steps keep failing: jobboard list 'failures>=1' --board new"}
+      - {eval_time: 40m, alertname: JobboardJobsFailing, exp_alerts: []}

@@ -240,6 +240,17 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "Workers can't go on with jobs of board {{ $labels.board }}; 'jobboard explain' says why."}
+      - alert: JobboardJobsFailing
+        # FAILED includes the attempts of steps. Jobs in backoff are neither ready nor trashed, so no other rule sees an outage
+        # of a service that they call. A single burst leaves the range before this fires.
+        expr: >-
+          max by (cluster, board) (increase(jobboard_events_total{event="FAILED"}[10m])) > 10
+          unless max by (cluster, board) (increase(jobboard_events_total{event="CONSUMED"}[10m]))
+          > 4 * max by (cluster, board) (increase(jobboard_events_total{event="FAILED"}[10m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Jobs or their steps keep failing: jobboard list 'failures>=1' --board {{ $labels.board }}"
       - alert: JobboardTrashGrows
         expr: max by (cluster, board) (increase(jobboard_events_total{event="TRASHED"}[1h])) > 100
         labels: {severity: warning}

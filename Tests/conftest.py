@@ -10,6 +10,7 @@ from jobboard._core.cluster import Nodes
 from jobboard._nodes import TIMEOUT
 
 inherited.reset()
+_ALWAYS = ("_open_whole", "_opens_whole")
 _BUILT = Path(__file__).parents[1] / ".build/debug/jobboard"
 os.environ["JOBBOARD"] = os.environ["JOBBOARD_PROGRAM"] = os.path.abspath(os.environ.get("JOBBOARD") or _BUILT)
 # A busy machine must not cause elections. A killed leader is noticed at once anyway.
@@ -18,17 +19,17 @@ SETTINGS["election_timeout_ms"] = 3000
 
 def pytest_addoption(parser):
     parser.addoption("--slice", default="1/1", metavar="K/N", help="of the selected tests, every Nth, starting with the Kth")
-    parser.addoption("--quarter", choices=["1", "2", "3", "4"], help="run the long tests of only every fourth file")
+    parser.addoption("--eighth", type=int, choices=range(1, 9), help="run the long tests of only every eighth file")
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
     number, count = map(int, config.getoption("slice").split("/"))
     items[:] = items[number - 1 :: count]
-    if quarter := config.getoption("quarter"):
-        # By files, since their tests share nodes. The releases' records are checked on every change.
-        long = {item for item in items if item.get_closest_marker("long") and "ReleasedTests" not in item.path.parts}
-        chosen = sorted({item.path for item in long})[int(quarter) - 1 :: 4]
+    if eighth := config.getoption("eighth"):
+        # By files, since their tests share nodes. That the releases' clusters open whole is checked on every change.
+        long = {item for item in items if item.get_closest_marker("long") and not item.name.endswith(_ALWAYS)}
+        chosen = sorted({item.path for item in long})[eighth - 1 :: 8]
         items[:] = [item for item in items if item not in long or item.path in chosen]
 
 

@@ -17,6 +17,7 @@ jobs:
         command:
           # CI runs the tests only on an optimised build.
           - Scripts/demo && Scripts/test
+          - Scripts/check-build
           - Scripts/test --all
           - Scripts/prove sweeps
           - Scripts/prove mutants

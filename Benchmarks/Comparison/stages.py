@@ -22,13 +22,13 @@ STAGES = {
     "validate": r"CommandValidator\.",
     "plan": r"BoardMachine\.plan\(checked",
     "apply": r"Engine\.apply\(through|BoardMachine\.(apply|replay|exchange|commit)\(",
-    "events": r"BoardMachine\.emit|EventHistory\.append|EventPage\.append|AppliedState\.end",
+    "events": r"BoardMachine\.emit|RecentEvents\.append|EventPage\.append|AppliedState\.end",
     "answer": r"BoardMachine\.(outcome\(of|claimedJob)|ClientTable\.reply",
-    "archive": r"Journal(Service|Worker)\.|Engine\.(recordEvents|storeFinished)|BoardMachine\.keepOnDisk",
+    "archive": r"Archive(Service|Worker)\.|Engine\.(recordEvents|storeFinished)|BoardMachine\.keepOnDisk",
     "snapshots": r"Snapshot(Worker|Service|Encoder)\.",
     "the load": r"Bench(Round|Level|Recorder)\.",
     OTHER: r"(?!)",
-    TIMERS: r"(Engine|EngineLoop)\.(tick|tendArchive)\(|runIdleChecks|\.scrub\(|JournalService\.tend\(|HealthCheck",
+    TIMERS: r"(Engine|EngineLoop)\.(tick|tendArchive)\(|runIdleChecks|\.scrub\(|ArchiveService\.tend\(|HealthCheck",
 }
 
 

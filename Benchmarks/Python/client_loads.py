@@ -56,11 +56,11 @@ def build_typescript(folder: Path) -> tuple[list[str], str]:
     return ["node", str(folder / "load.js")], "Node " + builds.output("node", "--version").removeprefix("v")
 
 
-def build_go(folder: Path) -> tuple[list[str], str]:
+def build_go(folder: Path, package: str = ".") -> tuple[list[str], str]:
     """Returns the load's command, and the version of its compiler."""
     _provide("go")
     program = str(folder / "load")
-    tools.run(["go", "build", "-buildvcs=false", "-o", program, "."], "can't compile the Go load", cwd=tools.LOADS / "go")
+    tools.run(["go", "build", "-buildvcs=false", "-o", program, package], "can't compile the Go load", cwd=tools.LOADS / "go")
     return [program], "Go " + builds.output("go", "env", "GOVERSION").removeprefix("go")
 
 

@@ -24,7 +24,7 @@ import client_loads
 import servers
 import workers
 from client_loads import IN_FLIGHT, Load, SwiftLoad
-from Comparison import machine, tools
+from Comparison import tools
 from Comparison.ratios import ratio, spread
 from nodes import Failure, wait_for
 
@@ -130,12 +130,12 @@ def compare(options: argparse.Namespace) -> None:
         if not loads and not emptying:
             raise Failure(f"no candidate's title matches {options.only.pattern}")
         servers.install(each.server for each in emptying)
-        host = machine.look(folder)
+        host = servers.hardware()
         client_runs, worker_runs = measure(loads, emptying, options)
     versions.append(f"Python {platform.python_version()}")
     if any(each.server == "redis" for each in emptying):
         versions += [f"bullmq {version('bullmq')}", f"Redis {tools.version('redis-server')}"]
-    print(f"{host['cores']} cores of {host['processor']}; a sync takes {host['sync_p50_us']} µs on {host['file_system']}.")
+    print(host)
     print(f"{', '.join(versions)}. Medians of {options.rounds} rounds.")
     print_table(["posting and working", "client", "nodes"], client_runs, "share of Swift's rate", SWIFT)
     print_table(["emptying a board", "worker", "servers"], worker_runs, "ratio to BullMQ at 8", workers.BULLMQ[0].title)

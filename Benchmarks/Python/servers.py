@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from Comparison import builds, processes, tools
+from Comparison import builds, machine, processes, tools
 from Comparison.systems import jobboard, redis, zookeeper
 from nodes import Failure
 
@@ -26,6 +26,19 @@ def install(kinds: Iterable[str]) -> None:
     tools.install([package for kind in kinds for package in packages.get(kind, ())], partial(print, file=sys.stderr))
 
 
+def hardware() -> str:
+    host = machine.look(tempfile.gettempdir())
+    return f"{host['cores']} cores of {host['processor']}; a sync takes {host['sync_p50_us']} µs on {host['file_system']}."
+
+
+def start_jobboard(stage: processes.Stage, program: str | None = None) -> jobboard.Jobboard:
+    system = jobboard.Jobboard(program or os.environ["JOBBOARD"])
+    system.start(stage)
+    # For clients in this process and its children.
+    os.environ["JOBBOARD_URL"] = ",".join(map(system.cluster.url, system.cluster.nodes))
+    return system
+
+
 def _start(kind: str, stage: processes.Stage, program: str | None) -> None:
     if kind == "redis":
         redis.RedisSingle().start(stage)
@@ -35,10 +48,7 @@ def _start(kind: str, stage: processes.Stage, program: str | None) -> None:
         ensemble.start(stage)
     else:
         released = os.environ.get("JOBBOARD_RELEASED") if kind == "released" else None
-        system = jobboard.Jobboard(program or released or os.environ["JOBBOARD"])
-        system.start(stage)
-        # For clients in this process and its children.
-        os.environ["JOBBOARD_URL"] = ",".join(map(system.cluster.url, system.cluster.nodes))
+        start_jobboard(stage, program or released)
 
 
 @contextmanager

@@ -6,7 +6,6 @@ import argparse
 import platform
 import statistics
 import sys
-import tempfile
 from collections import defaultdict
 from collections.abc import Callable
 from importlib.metadata import version
@@ -14,7 +13,7 @@ from pathlib import Path
 
 import jobboard
 import servers
-from Comparison import builds, machine, tools
+from Comparison import builds, tools
 from Comparison.ratios import spread
 from nodes import Failure
 from workflow_dbos import Dbos
@@ -31,13 +30,13 @@ OTHERS = "The commands `suspended` and `long` measure jobboard alone; each has i
 
 
 def print_setting(systems: list[System], options: argparse.Namespace) -> None:
-    host, versions = machine.look(tempfile.gettempdir()), [f"Python {platform.python_version()}"]
+    versions = [f"Python {platform.python_version()}"]
     for system in systems:
         if isinstance(system, Dbos):
             versions += [f"DBOS {version('dbos')}", f"PostgreSQL {tools.version('postgresql-15')}"]
         elif isinstance(system, Temporal):
             versions += [f"temporalio {version('temporalio')}", builds.output(system.program, "--version")]
-    print(f"{host['cores']} cores of {host['processor']}; a sync takes {host['sync_p50_us']} µs on {host['file_system']}.")
+    print(servers.hardware())
     print(f"{', '.join(versions)}. Medians of {options.rounds} rounds; worker processes: {options.processes}.")
 
 

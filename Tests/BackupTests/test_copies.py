@@ -26,16 +26,13 @@ def test_a_copied_board_behaves_like_the_original():
         flows.check(new)
 
 
-@pytest.mark.parametrize("options", [["--keep-state"], []])
-def test_a_listing_can_be_posted_whatever_its_order(options):
+def test_a_listing_can_be_posted_whatever_its_order():
     with Board() as old, Board() as new:
         flows.fill(old.start())
         listed = old.succeed("list", "--state", "unclaimed,trashed", "-o", "jsonl", *flows.BOARD).stdout
         for _ in range(2):
-            new.start().succeed("post", "--from", "-", *options, stdin=listed)
-        copies, originals = flows.jobs(new), flows.jobs(old)
-        for name in ["deploy", "report", "patient", *(["broken", "doomed"] if options else [])]:
-            assert copies[name] == originals[name]
+            new.start().succeed("post", "--from", "-", "--drop-lost-parents", stdin=listed)
+        assert flows.jobs(new) == flows.jobs(old)
 
 
 @pytest.mark.parametrize("purged", ["state=trashed", "name=broken state=trashed"])
@@ -114,7 +111,8 @@ def test_a_taken_key_and_a_mistyped_board_are_reported():
         old.start().succeed("post", "a", "--key", "k")
         new.start().succeed("post", "b", "--key", "k")
         command = ("board", "copy", "--from-nodes", old.addresses, "--yes")
-        new.refuse(4, "another job has the key", *command)
+        new.refuse(4, "which has another name", *command)
+        assert len(new.jobs()) == 1
         new.refuse(3, "no board", *command, "--board", "typo")
 
 
@@ -155,10 +153,10 @@ def test_a_job_still_waits_for_a_group_whose_jobs_are_replaced(rule):
 def test_the_holder_of_a_taken_key_stands_in_for_its_job():
     with Board() as old, Board() as new:
         flows.post(old.start(), {"name": "keyed", "key": "k"}, {"name": "next", "after": ["keyed"]}, {"name": "other"})
-        flows.post(new.start(), {"name": "holder", "key": "k"})
+        (holder,) = new.start().ask("post", "keyed", "--key", "k", *flows.BOARD)
         new.refuse(4, "1 job not copied", "board", "copy", "--from-nodes", old.addresses, "--yes", *flows.BOARD)
         jobs = flows.jobs(new)
-        assert jobs.keys() == {"holder", "next", "other"} and jobs["next"]["after"] == [flows.named("holder")]
+        assert jobs.keys() == {"keyed", "next", "other"} and jobs["next"]["after"] == [holder["uuid"]]
 
 
 def test_the_confirmation_names_what_the_copied_limits_delete():

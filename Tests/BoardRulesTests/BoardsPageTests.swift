@@ -9,7 +9,8 @@ import Testing
         let names = (0..<50).map { "b\($0 * 37 % 50)" }
         for (number, name) in names.enumerated() { fixture.post(newJob(UInt64(number), "a"), board: name) }
         for limit in [1, 7, 50, 100] {
-            var (found, next) = ([String](), String?.some(""))
+            var found = [String]()
+            var next = String?.some("")
             while let name = next {
                 let page = fixture.machine.boards(from: name, limit: limit)
                 #expect(page.boards.count <= limit && page.position == 50)

@@ -45,7 +45,8 @@ import Testing
     @Test func `an operation is the position of its first event, and says what was asked`() throws {
         var fixture = Self.fixture(2, trashed: 1)
         var want = try Self.want(.restore)
-        (want.worker, want.reason) = ("ops", "the disk is back")
+        want.worker = "ops"
+        want.reason = "the disk is back"
         let operation = try #require(fixture.run(.startBulk(want)).bulk)
         let event = try #require(fixture.events.first)
         #expect(fixture.kinds == [.bulkStarted] && event.position == operation.id && event.bulk == operation.id)
@@ -156,7 +157,8 @@ import Testing
     @Test func `limit and rate are kept to`() throws {
         var fixture = Self.fixture(60, trashed: 60)
         var want = try Self.want(.restore)
-        (want.limit, want.rate) = (25, 100)
+        want.limit = 25
+        want.rate = 100
         let operation = try #require(fixture.run(.startBulk(want)).bulk)
         var changed: [Int] = []
         for _ in 0..<5 {
@@ -178,7 +180,8 @@ import Testing
 
     @Test func `few run at once, and few that have ended are remembered`() throws {
         var limits = BoardLimits()
-        (limits.bulkOperations, limits.endedBulkOperations) = (2, 2)
+        limits.bulkOperations = 2
+        limits.endedBulkOperations = 2
         var fixture = Self.fixture(1, limits: limits)
         let want = Command.startBulk(try Self.want(.restore))
         let first = try #require(fixture.run(want).bulk)
@@ -226,10 +229,12 @@ import Testing
         var want = try Self.want(.restore)
         want.limit = 0
         requests.append(want)
-        (want.limit, want.rate) = (nil, 0)
+        want.limit = nil
+        want.rate = 0
         requests.append(want)
         for request in requests { #expect(fixture.run(.startBulk(request)).code == .invalidArgument) }
-        (want.rate, want.reason) = (nil, String(repeating: "r", count: 1025))
+        want.rate = nil
+        want.reason = String(repeating: "r", count: 1025)
         #expect(fixture.run(.startBulk(want)).code == .tooLarge)
         want = BulkRequest(board: "none", filter: JobFilter(), action: .restore)
         #expect(fixture.run(.startBulk(want)).code == .notFound)

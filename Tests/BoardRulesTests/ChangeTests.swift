@@ -36,12 +36,34 @@ import Testing
 
     @Test func `tags and the limit of failures can be replaced and removed`() {
         var fixture = BoardFixture()
-        fixture.post(newJob(1) { ($0.tags, $0.maxFailures) = (["a"], 1) })
-        #expect(fixture.run(Self.set(1) { ($0.tags, $0.maxFailures) = (["b", "c=1"], 2) }).job?.tags == ["b", "c=1"])
+        fixture.post(
+            newJob(1) {
+                $0.tags = ["a"]
+                $0.maxFailures = 1
+            })
+        #expect(
+            fixture.run(
+                Self.set(1) {
+                    $0.tags = ["b", "c=1"]
+                    $0.maxFailures = 2
+                }
+            ).job?.tags == ["b", "c=1"])
         #expect(fixture.machine.job(jobID(1))?.maxFailures == 2)
-        #expect(fixture.run(Self.set(1) { ($0.tags, $0.maxFailures) = ([], 0) }).job?.tags == [])
+        #expect(
+            fixture.run(
+                Self.set(1) {
+                    $0.tags = []
+                    $0.maxFailures = 0
+                }
+            ).job?.tags == [])
         #expect(fixture.machine.job(jobID(1))?.maxFailures == nil)
-        #expect(fixture.post(newJob(1) { ($0.tags, $0.maxFailures) = (["a"], 1) }).count == 1, "it is still the same post")
+        #expect(
+            fixture.post(
+                newJob(1) {
+                    $0.tags = ["a"]
+                    $0.maxFailures = 1
+                }
+            ).count == 1, "it is still the same post")
         InvariantChecker(fixture.machine).checkOrStop()
     }
 

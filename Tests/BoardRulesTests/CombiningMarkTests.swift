@@ -9,7 +9,8 @@ import Testing
 
     /// The processor time of this thread, in nanoseconds.
     private static func time(of work: () -> Void) -> Int {
-        var (start, end) = (timespec(), timespec())
+        var start = timespec()
+        var end = timespec()
         clock_gettime(CLOCK_THREAD_CPUTIME_ID, &start)
         work()
         clock_gettime(CLOCK_THREAD_CPUTIME_ID, &end)
@@ -31,7 +32,10 @@ import Testing
     func `equivalent spellings are the same name and the same key`(group: String?, spellings: (String, String)) {
         var board = BoardFixture()
         let jobs = [spellings.0, spellings.1].enumerated().map { number, text in
-            newJob(UInt64(number + 1), text) { ($0.group, $0.key) = (group, text) }
+            newJob(UInt64(number + 1), text) {
+                $0.group = group
+                $0.key = text
+            }
         }
         #expect(board.post(jobs[0], jobs[1]).map(\.id.low) == [1, 1] && board.post(jobs[1]).map(\.id.low) == [1])
         #expect(board.take(name: spellings.1) == [1])

@@ -18,10 +18,14 @@ extension CommandMaker {
         if random.chance(10) { terms.append(.failures(atLeast: 1)) }
         if random.chance(10) { terms.append(.priority([random.pick(JobPriority.allCases), .normal])) }
         if random.chance(15) { terms.append(.state([random.pick([.trashed, .unclaimed, .claimed, .complete])])) }
+        if usesCare(20) { terms.append(.failure(containing: random.pick(["cancelled", "cancelled", "unknown", "e"]))) }
         var want = BulkRequest(
             board: random.pick(["x", "x", "y"]), filter: JobFilter(terms),
             action: random.pick([.restore, .restore, .retry, .trash, .purge, .set(changes)]))
-        if usesResults(15) { (want.action, want.limit) = (.cancel, 3) }
+        if usesResults(15) {
+            want.action = .cancel
+            want.limit = 3
+        }
         if want.action == .restore || want.action == .retry { want.includesDependants = usesResults(70) }
         if random.chance(20) { want.limit = random.below(5) }
         if random.chance(20) { want.rate = 1 + random.below(20) }

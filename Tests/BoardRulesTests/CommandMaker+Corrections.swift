@@ -28,7 +28,10 @@ extension CommandMaker {
 
     private mutating func debouncedJob() -> NewJob {
         var job = freshJob()
-        (job.key, job.onConflict, job.details) = ("debounced", random.pick([.replace, .extendDelay]), Array("\(nextID)".utf8))
+        job.key = "debounced"
+        job.onConflict = random.pick([.replace, .extendDelay])
+        job.details = Array("\(nextID)".utf8)
+        if usesCare(80) { job.name = "a" }
         if random.chance(40) { job.delayMilliseconds = UInt64(random.below(1500)) }
         if random.chance(50) { job.expiresAfterMilliseconds = UInt64(random.below(9000) + 1) }
         if random.chance(50) { job.traceparent = "trace-\(nextID)" }
@@ -44,7 +47,9 @@ extension CommandMaker {
         }
         if let job = trash.first(where: { $0.key == "timed" }) { return .purge(board: job.board, job: job.id) }
         var job = freshJob()
-        (job.key, job.keyMilliseconds, job.priority) = ("timed", 15_000, .veryHigh)
+        job.key = "timed"
+        job.keyMilliseconds = 15_000
+        job.priority = .veryHigh
         return .post(board: "y", jobs: [job])
     }
 

@@ -36,7 +36,8 @@ extension CommandMaker {
 
     /// Operations of which each needs the effect of the one before.
     private mutating func lifeOfJob() -> [Command] {
-        let (board, job) = (self.board(), freshJob())
+        let board = self.board()
+        let job = freshJob()
         let owner = ClaimCredential(board: board, job: job.id, who: "w1")
         let end = random.chance(70) ? Command.consume(owner, result: nil, followUps: []) : unstartedAbandon(owner)
         return [.post(board: board, jobs: [job]), .claim(board: board, job: job.id, who: "w1", leaseMilliseconds: nil), end]

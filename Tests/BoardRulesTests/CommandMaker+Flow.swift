@@ -67,7 +67,9 @@ extension CommandMaker {
 
     /// A backlog for one group, or a chain. Now and then it has more names than a closed group hides from claims by name.
     private mutating func batch() -> Command {
-        let (group, isWide, isChain) = (random.pick(Self.groups), random.chance(12), random.chance(40))
+        let group = random.pick(Self.groups)
+        let isWide = random.chance(12)
+        let isChain = random.chance(40)
         var jobs = (0..<(isWide ? 20 : 4)).map { _ in freshJob() }
         for index in jobs.indices {
             jobs[index].group = group

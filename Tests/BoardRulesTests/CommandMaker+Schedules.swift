@@ -5,11 +5,13 @@ extension CommandMaker {
     mutating func scheduleCommand() -> Command {
         guard let status = schedules.randomElement(using: &random), random.chance(80) else {
             var job = newJob(0, random.pick(["a", "b"]))
-            (job.group, job.key) = (random.pick([nil, "a", "c"]), random.pick([nil, nil, nil, "k1"]))
+            job.group = random.pick([nil, "a", "c"])
+            job.key = random.pick([nil, nil, nil, "k1"])
             if usesResults(30) { job.maxRunMilliseconds = 500 }
             if usesResults(30) { job.maxFailures = 3 }
             if usesWorkflows(20) { job.onTrash = hook() }
-            let (timing, overlap) = (Schedule.Timing.every(.seconds(1 + random.below(2))), random.pick(Schedule.Overlap.allCases))
+            let timing = Schedule.Timing.every(.seconds(1 + random.below(2)))
+            let overlap = random.pick(Schedule.Overlap.allCases)
             return .flow(board: "x", .setSchedule(Schedule(random.pick(["s", "t"]), timing, job: job, overlap: overlap)))
         }
         let name = status.schedule.name

@@ -14,9 +14,15 @@ struct CommandMaker {
     /// The bulk operations that the machine knows.
     private(set) var operations: [UInt64] = []
     /// Some of its unclaimed and claimed jobs, and some of its trash.
-    private(set) var (live, trash) = ([Job](), [Job]())
+    private(set) var live = [Job]()
+    private(set) var trash = [Job]()
     private(set) var schedules: [ScheduleStatus] = []
     private(set) var format = DataFormat.one
+    /// The percentage of commands that are about conversations, from format 7 on.
+    var conversations = 20
+    /// The last request to a job, and by fence, how many values each claim has emitted.
+    var asked: SignalRequest?
+    var emitted: [UInt64: Int] = [:]
 
     init(seed: UInt64) {
         random = SeededRandom(seed: seed)
@@ -28,12 +34,12 @@ struct CommandMaker {
         trash = try ["x", "y"].flatMap { try machine.jobs(JobsQuery(board: $0, states: [.trashed], limit: 30)).jobs }
         // Lists leave out the steps.
         if machine.format >= .four {
-            (live, trash) = (
-                live.compactMap { machine.job($0.id, on: $0.board) }, trash.compactMap { machine.job($0.id, on: $0.board) }
-            )
+            live = live.compactMap { machine.job($0.id, on: $0.board) }
+            trash = trash.compactMap { machine.job($0.id, on: $0.board) }
         }
         schedules = machine.schedules(on: "x", from: "", limit: 10).schedules
-        (operations, format) = (machine.bulkOperations.map(\.id), machine.format)
+        operations = machine.bulkOperations.map(\.id)
+        format = machine.format
     }
 
     /// Whether to use something of format 2.
@@ -44,6 +50,9 @@ struct CommandMaker {
 
     /// The same for format 4.
     mutating func usesWorkflows(_ percent: Int) -> Bool { format >= .four && random.chance(percent) }
+
+    /// The same for format 7.
+    mutating func usesCare(_ percent: Int) -> Bool { format >= .seven && random.chance(percent) }
 
     /// And for format 5.
     mutating func usesRaces(_ percent: Int) -> Bool { format >= .five && random.chance(percent) }
@@ -57,6 +66,7 @@ struct CommandMaker {
     }
 
     mutating func singleCommand() -> Command {
+        if conversations > 0, usesCare(conversations) { return conversationCommand() }
         if format >= .four, random.chance(2) { return unstartedAbandon(credential()) }
         if format >= .six, random.chance(2) { return .workflow(.atMostOnce(credential(), leaseMilliseconds: lease())) }
         if usesWorkflows(22) { return workflowCommand() }
@@ -119,7 +129,8 @@ struct CommandMaker {
     mutating func withNames(_ want: ClaimNext) -> ClaimNext {
         guard let name = want.name, format >= .five, random.chance(50) else { return want }
         var want = want
-        (want.name, want.names) = (nil, [random.pick(["a", "b", "c"].filter { $0 != name }), "unused", name])
+        want.name = nil
+        want.names = [random.pick(["a", "b", "c"].filter { $0 != name }), "unused", name]
         return want
     }
 
@@ -232,7 +243,8 @@ struct CommandMaker {
         }
         if random.chance(3) {
             // Not the other keys, since most of these times are far away or have passed.
-            (job.key, job.keyMilliseconds) = ("k3", nil)
+            job.key = "k3"
+            job.keyMilliseconds = nil
             job.keyUntil = .time(JobTimestamp(milliseconds: Int64(random.below(2_000_000))))
         }
         if random.chance(10) { job.delayMilliseconds = UInt64(random.below(3000)) }

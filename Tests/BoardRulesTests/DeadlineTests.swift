@@ -42,7 +42,11 @@ import Testing
     @Test(arguments: [(nil, 16), (1, 1), (3, 3)] as [(Int?, Int)])
     func `a job that loses too many claims goes to the trash`(most: Int?, count: Int) {
         var fixture = BoardFixture()
-        fixture.post(newJob(1) { ($0.maxLostClaims, $0.key) = (most, "k") })
+        fixture.post(
+            newJob(1) {
+                $0.maxLostClaims = most
+                $0.key = "k"
+            })
         for _ in 0..<count {
             #expect(fixture.next().count == 1)
             fixture.wait(30_000)
@@ -67,7 +71,10 @@ import Testing
         var fixture = BoardFixture()
         fixture.post(
             newJob(1) { $0.expiresAfterMilliseconds = 100 },
-            newJob(2) { ($0.expiresAfterMilliseconds, $0.delayMilliseconds) = (100, 500) })
+            newJob(2) {
+                $0.expiresAfterMilliseconds = 100
+                $0.delayMilliseconds = 500
+            })
         fixture.wait(100)
         #expect(fixture.kinds == [.trashed, .trashed] && fixture.events.map(\.failure) == ["expired", "expired"])
         #expect(fixture.machine.job(jobID(1))?.state == .trashed && fixture.machine.job(jobID(2))?.lastFailure == "expired")

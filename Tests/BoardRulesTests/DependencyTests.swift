@@ -6,7 +6,10 @@ import Testing
 
 @Suite struct DependencyTests {
     private func after(_ number: UInt64, _ others: UInt64..., rule: FailedDependency = .trash) -> NewJob {
-        newJob(number) { ($0.after, $0.afterFailed) = (others.map(jobID), rule) }
+        newJob(number) {
+            $0.after = others.map(jobID)
+            $0.afterFailed = rule
+        }
     }
 
     @Test func `a job is ready in the entry that consumes its last dependency`() {
@@ -26,7 +29,8 @@ import Testing
     @Test(arguments: [DataFormat.two, .three])
     func `many dependants become ready over several blocks, whether the dependency is forgotten or pinned`(format: DataFormat) {
         var limits = BoardLimits()
-        (limits.dependantsPerBlock, limits.completedJobs) = (4, 0)
+        limits.dependantsPerBlock = 4
+        limits.completedJobs = 0
         var board = BoardFixture(format: format, limits: limits)
         board.post(newJob(1))
         for number in 2...11 as ClosedRange<UInt64> { board.post(after(number, 1)) }
@@ -65,12 +69,20 @@ import Testing
     @Test func `a job waits for a group and its follow-ups`() {
         var board = BoardFixture()
         board.post(1...1, group: "a")
-        board.post(newJob(2) { $0.afterGroup = "a" }, newJob(3) { ($0.afterGroup, $0.afterFailed) = ("a", .run) })
+        board.post(
+            newJob(2) { $0.afterGroup = "a" },
+            newJob(3) {
+                $0.afterGroup = "a"
+                $0.afterFailed = .run
+            })
         #expect(board.take() == [1] && board.consume(jobID(1), followUps: [newJob(4) { $0.group = "a" }]).error == nil)
         #expect(board.take() == [4])
         board.trash(4)
         #expect(board.job(2)?.state == .trashed && board.take() == [3])
-        let own = newJob(5) { ($0.group, $0.afterGroup) = ("a", "a") }
+        let own = newJob(5) {
+            $0.group = "a"
+            $0.afterGroup = "a"
+        }
         #expect(board.run(.post(board: "default", jobs: [own])).code == .invalidArgument)
     }
 }

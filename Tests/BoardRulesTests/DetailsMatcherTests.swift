@@ -28,7 +28,8 @@ import Testing
         let matcher = DetailsMatcher(try JobFilter("details~\(wanted)"))
         for before in 0...40 {
             for filler in ["a", "x"] {
-                let (head, tail) = (String(repeating: filler, count: before), String(repeating: "x", count: 40 - before))
+                let head = String(repeating: filler, count: before)
+                let tail = String(repeating: "x", count: 40 - before)
                 #expect(matcher.takes(Array("\"\(head)\(wanted.uppercased())\(tail)\"".utf8)))
                 #expect(!matcher.takes(Array("\"\(head)\(wanted.dropLast())\(tail)\"".utf8)))
             }

@@ -7,7 +7,8 @@ import Testing
 @Suite struct DroppedBoardTests {
     private static var limits: BoardLimits {
         var limits = BoardLimits()
-        (limits.boards, limits.completedJobs) = (3, 1)
+        limits.boards = 3
+        limits.completedJobs = 1
         return limits
     }
 
@@ -48,6 +49,45 @@ import Testing
         #expect(fixture.next(2, board: "again").map(\.id) == [jobID(1001), jobID(1002)])
         #expect(fixture.machine.totals(state: .complete) == 200)
         InvariantChecker(fixture.machine).checkOrStop()
+    }
+
+    /// Posts and finishes parts, and has their board removed.
+    private static func lose(_ numbers: ClosedRange<UInt64>, group: (UInt64) -> String, _ fixture: inout BoardFixture) throws {
+        for number in numbers {
+            fixture.post(newJob(number) { $0.group = group(number) })
+            fixture.finish(number)
+        }
+        live(100 + numbers.lowerBound, on: "busy", &fixture)
+        #expect(fixture.machine.boardNames == ["busy"])
+        try fixture.restart()
+    }
+
+    /// How many parents a fan-in is to read; nil if that fails.
+    private static func parts(of number: UInt64, after group: String, _ fixture: inout BoardFixture) -> UInt64? {
+        let batch = fixture.post(newJob(number) { $0.afterGroup = group }).first?.extras?.values.parents?.batch
+        InvariantChecker(fixture.machine).checkOrStop()
+        return batch.flatMap { $0.isUncertain ? nil : ($0.through ?? 0) - $0.after }
+    }
+
+    @Test(arguments: [DataFormat.six, .seven]) func `a fan-in has its parts although their board was removed`(format: DataFormat)
+        throws
+    {
+        var fixture = BoardFixture(format: format, limits: Self.limits)
+        try Self.lose(1...2, group: { _ in "sum" }, &fixture)
+        try Self.lose(3...3, group: { _ in "sum" }, &fixture)
+        #expect(Self.parts(of: 10, after: "sum", &fixture) == (format == .six ? 0 : 3))
+        #expect(Self.parts(of: 11, after: "new", &fixture) == 0)
+    }
+
+    @Test func `a fan-in fails if the removed boards had too many batches, but not on other boards`() throws {
+        var limits = Self.limits
+        limits.idleBatches = 3
+        var fixture = BoardFixture(limits: limits)
+        try Self.lose(1...2, group: { "g\($0)" }, &fixture)
+        try Self.lose(3...4, group: { "g\($0)" }, &fixture)
+        #expect(Self.parts(of: 10, after: "g4", &fixture) == 1 && Self.parts(of: 11, after: "g1", &fixture) == nil)
+        let elsewhere = fixture.post(newJob(12) { $0.afterGroup = "g1" }, board: "other")
+        #expect(elsewhere.first?.extras?.values.parents?.batch?.isUncertain == false)
     }
 
     @Test func `a board is kept by the follow-up of its last job, though that job is forgotten at once`() {

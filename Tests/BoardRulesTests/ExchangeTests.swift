@@ -19,10 +19,15 @@ import Testing
     /// A third machine applies the exchanges as a follower does, without their outcomes.
     @Test(arguments: [1, 2] as [UInt64]) func `an exchange does what its single commands do in order`(seed: UInt64) throws {
         var limits = BoardLimits()
-        (limits.dependantsPerBlock, limits.completedJobs, limits.sessionClaims) = (2, 8, 4)
-        var (maker, exchanging) = (CommandMaker(seed: seed), BoardFixture(limits: limits))
-        var (single, follower) = (exchanging, exchanging)
-        var (created, refused) = (0, 0)
+        limits.dependantsPerBlock = 2
+        limits.completedJobs = 8
+        limits.sessionClaims = 4
+        var maker = CommandMaker(seed: seed)
+        var exchanging = BoardFixture(limits: limits)
+        var single = exchanging
+        var follower = exchanging
+        var created = 0
+        var refused = 0
         for step in 0..<600 {
             if maker.random.chance(40) {
                 let pause = Int64(maker.random.below(400))
@@ -34,7 +39,8 @@ import Testing
             var command = maker.singleCommand()
             if step % 2 == 0 { command = .exchange(maker.exchange().operations.filter { !$0.fillsUp } + [maker.post()]) }
             let outcome = exchanging.run(command)
-            var (outcomes, events) = ([Outcome](), [JobEvent]())
+            var outcomes = [Outcome]()
+            var events = [JobEvent]()
             for operation in command.operations {
                 outcomes.append(single.run(operation))
                 events += single.events
@@ -58,10 +64,15 @@ import Testing
     }
 
     @Test func `a post is answered briefly if its jobs are new and stored as they were sent`() {
-        var (fixture, single) = (BoardFixture(), BoardFixture())
+        var fixture = BoardFixture()
+        var single = BoardFixture()
         let described = newJob(2) {
-            ($0.book, $0.tags, $0.traceparent) = (JobBook(uuid: jobID(9), name: "b"), ["t", "a"], "trace")
-            ($0.leaseMilliseconds, $0.maxFailures, $0.maxLostClaims) = (500, 2, 0)
+            $0.book = JobBook(uuid: jobID(9), name: "b")
+            $0.tags = ["t", "a"]
+            $0.traceparent = "trace"
+            $0.leaseMilliseconds = 500
+            $0.maxFailures = 2
+            $0.maxLostClaims = 0
         }
         let brief = Command.post(board: "default", jobs: [newJob(1), described])
         let delayed = Command.post(board: "default", jobs: [newJob(3) { $0.delayMilliseconds = 5 }])
@@ -133,7 +144,8 @@ import Testing
         let posts = (1...22).map { Self.post($0, details: size) }
         let call = SessionCommand(
             session: fixture.session, sequence: 1, acknowledgedBelow: 1, command: .exchange(posts + [Self.next(100)]))
-        let (first, again) = (fixture.send(call), fixture.send(call))
+        let first = fixture.send(call)
+        let again = fixture.send(call)
         let isSame = again.isSameAnswer(as: first)
         #expect(isSame && again.answerBytes <= fixture.machine.limits.answerBytes)
         #expect(again.claimedJobs.map(\.detailsBytes) == Array(repeating: size + 2, count: 17))

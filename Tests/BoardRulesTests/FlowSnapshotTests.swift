@@ -9,7 +9,10 @@ import Testing
 @Suite struct FlowSnapshotTests {
     private static let limits = {
         var limits = BoardLimits()
-        (limits.dependantsPerBlock, limits.timersPerBlock, limits.completedJobs, limits.namesAtOnce) = (2, 2, 5, 3)
+        limits.dependantsPerBlock = 2
+        limits.timersPerBlock = 2
+        limits.completedJobs = 5
+        limits.namesAtOnce = 3
         return limits
     }()
 
@@ -20,12 +23,14 @@ import Testing
         mutating func job() -> NewJob {
             last += 1
             var job = newJob(last, "n\(random.below(random.chance(50) ? 2 : 24))")
-            (job.group, job.priority) = (random.pick(["a", "a", "a", "ab", "b", nil]), random.pick([.normal, .normal, .high]))
+            job.group = random.pick(["a", "a", "a", "ab", "b", nil])
+            job.priority = random.pick([.normal, .normal, .high])
             if random.chance(25) { job.after = (0...random.below(2)).map { _ in recent() } }
             if random.chance(8), job.group != "b" { job.afterGroup = "b" }
             if job.extras?.values.isWaiting == true { job.afterFailed = random.pick(FailedDependency.allCases) }
             if random.chance(15) {
-                (job.key, job.onConflict) = ("k\(random.below(9))", random.pick([.same, .replace, .extendDelay]))
+                job.key = "k\(random.below(9))"
+                job.onConflict = random.pick([.same, .replace, .extendDelay])
             }
             if job.key != nil, random.chance(30) { job.keyLasts = .seconds(3) }
             if random.chance(15) { job.delay = .milliseconds(200) }
@@ -40,10 +45,11 @@ import Testing
             let states: JobStates = random.pick([[.claimed], [.claimed], [.unclaimed], [.trashed]])
             let jobs = try machine.jobs(JobsQuery(board: board, states: states, limit: 50)).jobs
             let claim = ClaimCredential(job: jobs.isEmpty ? recent() : random.pick(jobs).id, who: "w")
-            var (settings, changes) = (BoardSettings(), JobChanges())
-            (settings.retryOrder, settings.firstBackoff, changes.priority) = (
-                random.pick([.last, .last, .posted]), .milliseconds(80), .low
-            )
+            var settings = BoardSettings()
+            var changes = JobChanges()
+            settings.retryOrder = random.pick([.last, .last, .posted])
+            settings.firstBackoff = .milliseconds(80)
+            changes.priority = .low
             let policy = GroupPolicy(
                 running: random.pick([nil, 1, 3]), rates: random.pick([[], [.init(20, per: .seconds(1), burst: 2)]]),
                 weight: random.pick([nil, 4]), order: random.pick([nil, nil, .fifo]), maxJobs: 60)
@@ -84,7 +90,8 @@ import Testing
         for step in 1...steps {
             let call = SessionCommand(
                 session: 1, sequence: step, acknowledgedBelow: step, command: try maker.command(fed.state.machine))
-            let (one, other) = (fed.apply([call], at: 1000 + 20 * Int64(step)), saved.apply([call], at: 1000 + 20 * Int64(step)))
+            let one = fed.apply([call], at: 1000 + 20 * Int64(step))
+            let other = saved.apply([call], at: 1000 + 20 * Int64(step))
             try #require(one.outcomes == other.outcomes && one.events == other.events, "step \(step): \(call)")
             try InvariantChecker(fed.state.machine).check()
             guard step % 7 == 0 else { continue }
@@ -108,7 +115,9 @@ import Testing
     }
 
     @Test func `a changed byte is refused, or leaves a state that holds its invariants`() throws {
-        var (bytes, random, refused) = ([UInt8](), SeededRandom(seed: 7), 0)
+        var bytes = [UInt8]()
+        var random = SeededRandom(seed: 7)
+        var refused = 0
         try run(seed: 7, steps: 140) { bytes = $0 }
         for offset in 0..<min(bytes.count, 1500) {
             var damaged = bytes

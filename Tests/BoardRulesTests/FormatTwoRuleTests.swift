@@ -8,7 +8,8 @@ import Testing
 @Suite struct FormatTwoRuleTests {
     private func keyed(_ number: UInt64, _ conflict: KeyConflict, _ change: (inout NewJob) -> Void = { _ in }) -> NewJob {
         newJob(number) { job in
-            (job.key, job.onConflict) = ("k", conflict)
+            job.key = "k"
+            job.onConflict = conflict
             change(&job)
         }
     }
@@ -25,8 +26,16 @@ import Testing
     @Test(arguments: [false, true], [KeyConflict.replace, .extendDelay])
     func `a job that is put off takes the new expiry`(isTwo: Bool, conflict: KeyConflict) {
         var board = fixture(isTwo)
-        board.post(keyed(1, .same) { ($0.delay, $0.expiresAfter) = (.seconds(2), .seconds(3)) })
-        board.post(keyed(2, conflict) { ($0.delay, $0.expiresAfter) = (.seconds(4), .seconds(3600)) })
+        board.post(
+            keyed(1, .same) {
+                $0.delay = .seconds(2)
+                $0.expiresAfter = .seconds(3)
+            })
+        board.post(
+            keyed(2, conflict) {
+                $0.delay = .seconds(4)
+                $0.expiresAfter = .seconds(3600)
+            })
         board.wait(4000)
         #expect(board.take() == (isTwo ? [1] : []))
     }
@@ -52,7 +61,11 @@ import Testing
     ) {
         var board = BoardFixture()
         for number in 1...5 as ClosedRange<UInt64> {
-            board.post(keyed(number, conflict) { ($0.delay, $0.maxDelay) = (.seconds(2), .seconds(5)) })
+            board.post(
+                keyed(number, conflict) {
+                    $0.delay = .seconds(2)
+                    $0.maxDelay = .seconds(5)
+                })
             #expect(board.take().isEmpty)
             board.wait(1000)
         }
@@ -97,7 +110,8 @@ import Testing
 
     @Test(arguments: BoardSettings.RetryOrder.allCases, [nil, "a"])
     func `after its backoff a job lines up as the board says`(order: BoardSettings.RetryOrder, group: String?) {
-        var (board, settings) = (BoardFixture(), BoardSettings())
+        var board = BoardFixture()
+        var settings = BoardSettings()
         settings.retryOrder = order
         _ = board.run(.configure(board: "default", settings, resets: false))
         board.post(1...2, group: group)

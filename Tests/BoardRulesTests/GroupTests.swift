@@ -136,7 +136,11 @@ import Testing
         var board = BoardFixture()
         board.setPolicy("a", GroupPolicy(running: 1, order: .fifo))
         board.post(1...2, group: "a")
-        board.post(newJob(3) { ($0.group, $0.priority) = ("a", .high) })
+        board.post(
+            newJob(3) {
+                $0.group = "a"
+                $0.priority = .high
+            })
         #expect(board.take() == [1])
         _ = board.abandon(jobID(1), failure: "no")
         #expect(board.take().isEmpty && board.reasons(2).map(\.kind) == [.groupOrder])

@@ -43,7 +43,9 @@ import Testing
         for bad in [0x00, 0x1f, 0x22, 0x5c, 0x80, 0xff] as [UInt8] {
             for offset in 1...40 {
                 var bytes = [UInt8](repeating: 0x61, count: 42)
-                (bytes[0], bytes[41], bytes[offset]) = (0x22, 0x22, bad)
+                bytes[0] = 0x22
+                bytes[41] = 0x22
+                bytes[offset] = bad
                 #expect(!JSONSyntax.isValid(bytes), "\(bad) at \(offset)")
                 bytes[offset] = 0x7f
                 #expect(JSONSyntax.isValid(bytes))

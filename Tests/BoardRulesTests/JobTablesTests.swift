@@ -7,7 +7,8 @@ import Testing
     func `details of mixed sizes come back unchanged, also from a copy, and leave no memory behind`(loosePages: Int32) {
         var random = SeededRandom(seed: 3)
         var table = DetailsTable(loosePages: loosePages)
-        var (model, maxPacked) = ([[UInt8]](), 0)
+        var model = [[UInt8]]()
+        var maxPacked = 0
         func details() -> [UInt8] {
             let count = [0, 1, 200, 511, 511, 512, random.below(600)][random.below(7)]
             return (0..<count).map { [start = random.next()] in UInt8(truncatingIfNeeded: start &+ UInt64($0)) }
@@ -16,7 +17,8 @@ import Testing
             model.append(details())
             table.put(model[slot], in: Slot(slot))
         }
-        let (copy, copied) = (table, model)
+        let copy = table
+        let copied = model
         for step in 0..<12_000 {
             let slot = random.below(model.count)
             #expect(table.count(of: Slot(slot)) == model[slot].count && table[Slot(slot)] == model[slot])
@@ -59,7 +61,8 @@ import Testing
     @Test func `a free entry is not taken for an empty text`() {
         var table = SharedTexts()
         table.release(table.add("a"))
-        let (empty, other) = (table.add(""), table.add("b"))
+        let empty = table.add("")
+        let other = table.add("b")
         #expect(table[empty] == "" && table[other] == "b")
     }
 
@@ -72,7 +75,8 @@ import Testing
         var table = SharedTexts()
         let numbers = texts.map { table.add($0) }
         #expect(numbers.map { Array(table[$0].utf8) } == texts.map { Array($0.utf8) })
-        let (letter, kelvin) = (table.add("K"), table.add("\u{212a}"))
+        let letter = table.add("K")
+        let kelvin = table.add("\u{212a}")
         #expect(table[letter] == table[kelvin] && table[kelvin].utf8.count == 3)
     }
 }

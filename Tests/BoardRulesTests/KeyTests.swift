@@ -7,7 +7,8 @@ import Testing
 @Suite struct KeyTests {
     private func job(_ number: UInt64, _ conflict: KeyConflict = .same, _ change: (inout NewJob) -> Void = { _ in }) -> NewJob {
         newJob(number) {
-            ($0.key, $0.onConflict) = ("k", conflict)
+            $0.key = "k"
+            $0.onConflict = conflict
             change(&$0)
         }
     }
@@ -54,7 +55,13 @@ import Testing
         #expect(refused?.code == .duplicate && refused?.message == "job 2 of 2: the key is that of job \(jobID(1))")
         #expect(fixture.run(.post(board: "default", jobs: [job(1, .refuse)])).duplicates == [true], "it is the same job")
         let conflict: KeyConflict = format == .one ? .replace : .refuse
-        let twice = [newJob(3) { $0.key = "new" }, newJob(4) { ($0.key, $0.onConflict) = ("new", conflict) }]
+        let twice = [
+            newJob(3) { $0.key = "new" },
+            newJob(4) {
+                $0.key = "new"
+                $0.onConflict = conflict
+            },
+        ]
         #expect(fixture.run(.post(board: "default", jobs: twice)).code == .duplicate)
     }
 
@@ -62,7 +69,10 @@ import Testing
         var fixture = BoardFixture()
         fixture.post(newJob(1, "a"), job(2), newJob(3), newJob(4) { $0.priority = .high })
         let details = Array("[1,2,3]".utf8)
-        let replacement = job(5, .replace) { ($0.details, $0.delayMilliseconds) = (details, 100) }
+        let replacement = job(5, .replace) {
+            $0.details = details
+            $0.delayMilliseconds = 100
+        }
         let answer = fixture.run(.post(board: "default", jobs: [replacement]))
         #expect(answer.duplicates == [true] && answer.job?.id == jobID(2) && answer.job?.details == details)
         #expect(fixture.kinds == [.replaced] && fixture.claim(jobID(2)).error?.reason == .delayed)

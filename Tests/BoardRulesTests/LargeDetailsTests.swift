@@ -43,8 +43,10 @@ import Testing
     }
 
     @Test func `as many jobs fit into a claim as before`() {
-        var (old, new) = (board(format: .five, jobs: 1...1000), board(jobs: 1...1000))
-        let (before, now) = (old.next(1000), new.next(1000))
+        var old = board(format: .five, jobs: 1...1000)
+        var new = board(jobs: 1...1000)
+        let before = old.next(1000)
+        let now = new.next(1000)
         #expect(before.count < 1000 && now.map(\.answerBytes) == before.map(\.answerBytes))
     }
 

@@ -23,7 +23,8 @@ import Testing
         for number in 0..<200 as Range<UInt64> {
             fixture.post(
                 newJob(number, number % 2 == 0 ? "even" : "odd") {
-                    ($0.priority, $0.maxFailures) = (JobPriority.allCases[Int(number * 7 % 5)], 1)
+                    $0.priority = JobPriority.allCases[Int(number * 7 % 5)]
+                    $0.maxFailures = 1
                 })
         }
         for number in (0..<200 as Range<UInt64>).reversed() where number % 5 > 1 {

@@ -24,7 +24,8 @@ import Testing
             for kept in [" ", #"\" "#, #" ", "\q"#] {
                 #expect(JSONSyntax.compacted(text(Array(kept.utf8), at: offset)) == text(Array(kept.utf8), at: offset))
             }
-            let (spaced, compact) = (Array(#" \\", " "#.utf8), Array(#" \\"," "#.utf8))
+            let spaced = Array(#" \\", " "#.utf8)
+            let compact = Array(#" \\"," "#.utf8)
             #expect(JSONSyntax.compacted(text(spaced, at: offset)) == text(compact, at: offset))
         }
     }

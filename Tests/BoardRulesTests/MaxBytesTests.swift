@@ -30,7 +30,12 @@ import Testing
     private mutating func post(_ jobs: NewJob...) -> Outcome { board.runAndCheck(.post(board: "default", jobs: jobs)) }
 
     /// The largest call then counts 2,768 bytes.
-    private mutating func useSmallRequests() { board = BoardFixture { ($0.postBytes, $0.stepsAtOnce) = (2000, 2) } }
+    private mutating func useSmallRequests() {
+        board = BoardFixture {
+            $0.postBytes = 2000
+            $0.stepsAtOnce = 2
+        }
+    }
 
     @Test mutating func `posts fill max_bytes exactly, and are refused beyond it`() {
         post(Self.job(1, bytes: 1000))
@@ -52,8 +57,12 @@ import Testing
         limit(1 << 20)
         board.post(1...1, group: "g")
         let job = newJob(2) { job in
-            (job.group, job.after, job.afterGroup) = ("h", [jobID(1)], "g")
-            (job.key, job.tags, job.onTrash) = ("key", ["tag"], newJob(0, "undo"))
+            job.group = "h"
+            job.after = [jobID(1)]
+            job.afterGroup = "g"
+            job.key = "key"
+            job.tags = ["tag"]
+            job.onTrash = newJob(0, "undo")
         }
         let empty = board
         post(job)
@@ -90,7 +99,10 @@ import Testing
 
     @Test mutating func `a post that replaces details is refused only if they grow beyond max_bytes`() throws {
         func keyed(_ number: UInt64, bytes: Int) -> NewJob {
-            Self.job(number, bytes: bytes) { ($0.key, $0.onConflict) = ("k", .replace) }
+            Self.job(number, bytes: bytes) {
+                $0.key = "k"
+                $0.onConflict = .replace
+            }
         }
         post(keyed(1, bytes: 1000))
         limit(0)

@@ -17,7 +17,8 @@ import Testing
     @Test func `a digest has the values of two separate mixers`() {
         for count in 0..<40 {
             let bytes = (0..<count).map { UInt8($0 * 5) }
-            var (first, second) = (Mixer(), Mixer())
+            var first = Mixer()
+            var second = Mixer()
             second.combine(1 as UInt64)
             first.combine(bytes)
             second.combine(bytes)

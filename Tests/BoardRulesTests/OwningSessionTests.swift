@@ -126,7 +126,8 @@ import Testing
 
     @Test func `entities are listed with their session, replaced by name, bounded, and gone with it`() {
         var limits = BoardLimits()
-        (limits.sessionEntities, limits.entityBytes) = (2, 60)
+        limits.sessionEntities = 2
+        limits.entityBytes = 60
         var (fixture, session) = Self.fixture(limits: limits)
         func register(_ name: String, board: String? = nil, _ details: String = "") -> Outcome {
             fixture.run(.register(NewEntity(kind: "worker", name: name, board: board, details: Array(details.utf8)), Self.key))
@@ -153,7 +154,9 @@ import Testing
             _ = fixture.run(.openOwningSession(key, who: "w\(number)", ttlMilliseconds: 5000))
             _ = fixture.run(.register(NewEntity(kind: "worker", name: "w\(number)"), key))
         }
-        var (found, names, last): ([UInt64], [String], UInt64?) = ([], [], 0)
+        var found: [UInt64] = []
+        var names: [String] = []
+        var last: UInt64? = 0
         while let number = last {
             let page = fixture.machine.sessions(after: number, limit: 3)
             #expect(page.sessions.count <= 3)

@@ -53,7 +53,10 @@ import Testing
         let refused = fixture.run(.post(board: "default", jobs: [newJob(1), newJob(3)])).error
         #expect(refused?.code == .paused && refused?.outcome == .notApplied)
         #expect(fixture.run(.post(board: "default", jobs: [newJob(1)])).duplicates == [true])
-        let replacement = newJob(4) { ($0.key, $0.onConflict) = ("k", .replace) }
+        let replacement = newJob(4) {
+            $0.key = "k"
+            $0.onConflict = .replace
+        }
         #expect(fixture.run(.post(board: "default", jobs: [replacement])).code == .paused)
         #expect(fixture.consume(jobID(1), followUps: [newJob(5)]).job?.state == .complete)
         #expect(fixture.next(5).map(\.id) == [jobID(2), jobID(5)], "claims go on")
@@ -140,7 +143,9 @@ import Testing
 
     @Test func `a paused board stays without jobs until it is resumed`() {
         var limits = BoardLimits()
-        (limits.completedJobs, limits.boardsWithPolicy, limits.pausedNames) = (0, 1, 2)
+        limits.completedJobs = 0
+        limits.boardsWithPolicy = 1
+        limits.pausedNames = 2
         var fixture = BoardFixture(limits: limits)
         fixture.post(newJob(1))
         fixture.post(newJob(1), board: "other")

@@ -56,7 +56,7 @@ import Testing
     @Test func `a live key answers the job that holds it, on its board alone`() {
         var fixture = BoardFixture()
         let holder = fixture.post(newJob(1) { $0.key = "k" })[0]
-        let second = fixture.run(.post(board: "default", jobs: [newJob(2, "x") { $0.key = "k" }]))
+        let second = fixture.run(.post(board: "default", jobs: [newJob(2) { $0.key = "k" }]))
         #expect(second == .posted([holder], duplicates: [true]) && fixture.machine.job(jobID(2)) == nil)
         #expect(fixture.run(.post(board: "other", jobs: [newJob(3) { $0.key = "k" }])).duplicates == [false])
         _ = fixture.claim(jobID(1))
@@ -66,7 +66,11 @@ import Testing
 
     @Test func `a job in the trash has given its key up`() {
         var fixture = BoardFixture()
-        fixture.post(newJob(1) { ($0.key, $0.maxFailures) = ("k", 1) })
+        fixture.post(
+            newJob(1) {
+                $0.key = "k"
+                $0.maxFailures = 1
+            })
         _ = fixture.claim(jobID(1))
         #expect(fixture.abandon(jobID(1), failure: "no").job?.state == .trashed)
         #expect(fixture.run(.post(board: "default", jobs: [newJob(2) { $0.key = "k" }])).duplicates == [false])
@@ -74,7 +78,8 @@ import Testing
 
     @Test func `a list is posted whole, and its own repetitions are found`() {
         var fixture = BoardFixture()
-        let (a, b) = (newJob(1), newJob(2) { $0.key = "k" })
+        let a = newJob(1)
+        let b = newJob(2) { $0.key = "k" }
         let outcome = fixture.run(.post(board: "default", jobs: [a, b, a, newJob(3) { $0.key = "k" }]))
         guard case .posted(let jobs, let duplicates) = outcome else { return #expect(Bool(false), "\(outcome)") }
         #expect(duplicates == [false, false, true, true] && jobs.map(\.id) == [1, 2, 1, 2].map(jobID))
@@ -97,7 +102,8 @@ import Testing
 
     @Test func `past the bound of jobs or boards a post is told overloaded`() {
         var limits = BoardLimits()
-        (limits.jobs, limits.boards) = (2, 1)
+        limits.jobs = 2
+        limits.boards = 1
         var fixture = BoardFixture(limits: limits)
         #expect(fixture.run(.post(board: "default", jobs: [newJob(1), newJob(2), newJob(3)])).code == .overloaded)
         fixture.post(newJob(1))

@@ -8,16 +8,33 @@ import Testing
 @Suite struct RandomCommandTests {
     static var limits: BoardLimits {
         var limits = BoardLimits()
-        (limits.completedJobs, limits.timersPerBlock, limits.sessionWindow, limits.sessions) = (20, 6, 8, 5)
-        (limits.namesAtOnce, limits.sessionClaims, limits.forgottenAtOnce) = (4, 5, 2)
-        (limits.idempotencyKeys, limits.idempotencyMilliseconds) = (30, 2000...20_000)
+        limits.completedJobs = 20
+        limits.timersPerBlock = 6
+        limits.sessionWindow = 8
+        limits.sessions = 5
+        limits.namesAtOnce = 4
+        limits.sessionClaims = 5
+        limits.forgottenAtOnce = 2
+        limits.idempotencyKeys = 30
+        limits.idempotencyMilliseconds = 2000...20_000
         // Steps of bulk operations end early, too.
-        (limits.bulkOperations, limits.endedBulkOperations, limits.bulkChanges) = (3, 2, 2)
+        limits.bulkOperations = 3
+        limits.endedBulkOperations = 2
+        limits.bulkChanges = 2
         limits.dependantsPerBlock = 2
-        (limits.exchangeBytes, limits.exchangeKeptBytes) = (1200, 700)
-        (limits.pinnedJobs, limits.tombstones, limits.idleBatches, limits.groupsAtOnce) = (12, 6, 2, 2)
-        (limits.steps, limits.stepBytes, limits.stepsAtOnce) = (8, 750, 4)
-        (limits.inboxSignals, limits.callers, limits.copiedResultBytes) = (2, 2, 12)
+        limits.exchangeBytes = 1200
+        limits.exchangeKeptBytes = 700
+        limits.pinnedJobs = 12
+        limits.tombstones = 6
+        limits.idleBatches = 2
+        limits.groupsAtOnce = 2
+        limits.steps = 8
+        limits.stepBytes = 750
+        limits.stepsAtOnce = 4
+        limits.inboxSignals = 2
+        limits.callers = 2
+        limits.copiedResultBytes = 12
+        limits.lowerForConversations()
         return limits
     }
 
@@ -63,7 +80,9 @@ import Testing
                 Issue.record("precheck let \(call) through to \(outcome)")
             } else if case .claimed([]) = outcome, !mayFindNothing {
                 Issue.record("precheck let \(call) through for nothing")
-            } else if call.command.isExchange, call.key == nil, !mayFindNothing {
+            } else if call.command.isExchange, call.key == nil, !mayFindNothing,
+                !call.command.operations.contains(where: \.returnsSignals)
+            {
                 #expect(events[0].count > eventsBefore, "precheck let \(call) through for nothing")
             }
             for event in events[0] {
@@ -127,7 +146,8 @@ import Testing
         guard !closes, sequence % 4 == 0 else { return call }
         if sequence % 8 == 0, let other = sent.last(where: { $0.key != nil }) {
             // The same request as in another session.
-            (call.key, call.command) = (other.key, other.command)
+            call.key = other.key
+            call.command = other.command
         } else {
             // Of so few keys, some are used for several requests.
             call.key = IdempotencyKey(
@@ -164,9 +184,18 @@ import Testing
 
     @Test func `a fingerprint is the same in every process`() {
         var fixture = BoardFixture(format: .one)
-        fixture.post(newJob(1, "n") { ($0.details, $0.key) = (Array("[true]".utf8), "k") })
+        fixture.post(
+            newJob(1, "n") {
+                $0.details = Array("[true]".utf8)
+                $0.key = "k"
+            })
         #expect(Fingerprint.of(fixture.machine) == 18_059_284_643_049_508_543)
     }
+}
+
+extension Command {
+    /// This has no event.
+    fileprivate var returnsSignals: Bool { if case .workflow(.record(let want)) = self { !want.unread.isEmpty } else { false } }
 }
 
 extension BoardMachine {

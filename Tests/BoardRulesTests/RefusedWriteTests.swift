@@ -81,10 +81,18 @@ import Testing
 
     @Test func `the number of keys that are held for a time is limited`() {
         var limits = BoardLimits()
-        (limits.timedKeys, limits.postJobs) = (1, 1)
+        limits.timedKeys = 1
+        limits.postJobs = 1
         var fixture = BoardFixture(limits: limits)
-        fixture.post(newJob(1) { ($0.key, $0.keyLasts) = ("a", .seconds(1)) })
-        let other = newJob(2) { ($0.key, $0.keyLasts) = ("b", .seconds(1)) }
+        fixture.post(
+            newJob(1) {
+                $0.key = "a"
+                $0.keyLasts = .seconds(1)
+            })
+        let other = newJob(2) {
+            $0.key = "b"
+            $0.keyLasts = .seconds(1)
+        }
         #expect(fixture.run(.post(board: "default", jobs: [other])).code == .overloaded)
         fixture.wait(2000)
         #expect(fixture.run(.post(board: "default", jobs: [other])).job?.id == jobID(2))

@@ -23,7 +23,12 @@ import Testing
     @Test(arguments: [KeyConflict.replace, .extendDelay])
     func `it succeeds again if its follow-up has changed another job, and changes nothing`(conflict: KeyConflict) {
         var fixture = begun(newJob(2) { $0.key = "k" })
-        let followUp = newJob(3) { ($0.key, $0.onConflict, $0.details, $0.delay) = ("k", conflict, details, .seconds(5)) }
+        let followUp = newJob(3) {
+            $0.key = "k"
+            $0.onConflict = conflict
+            $0.details = details
+            $0.delay = .seconds(5)
+        }
         let first = fixture.run(consume(1, followUp))
         #expect(first.job?.followUps == [jobID(2)] && fixture.events.count == 2)
         // What has become of that job makes no difference.
@@ -54,7 +59,12 @@ import Testing
         #expect(fixture.run(consume(1, newJob(2) { $0.details = details })).error == nil)
         let others = [
             consume(1, newJob(4)), consume(1, newJob(2)), consume(1, newJob(2) { $0.details = details }, newJob(4)),
-            consume(1, newJob(4) { ($0.key, $0.onConflict) = ("k", .replace) }),
+            consume(
+                1,
+                newJob(4) {
+                    $0.key = "k"
+                    $0.onConflict = .replace
+                }),
         ]
         for other in others { #expect(fixture.run(other).code == .notClaimed) }
         #expect(fixture.run(consume(1)).job?.followUps == [], "it asks for none")
@@ -106,7 +116,10 @@ import Testing
         let open = SessionCommand(
             session: 0, sequence: 0, acknowledgedBelow: 0, command: .openSession(sessionKey(1), ttlMilliseconds: 60_000))
         _ = service.apply([open], at: 1000)
-        let followUp = newJob(3) { ($0.key, $0.onConflict) = ("k", .replace) }
+        let followUp = newJob(3) {
+            $0.key = "k"
+            $0.onConflict = .replace
+        }
         let commands: [Command] = [
             .post(board: "default", jobs: [newJob(1), newJob(2) { $0.key = "k" }]),
             .claim(job: jobID(1), who: "w1", leaseMilliseconds: nil), consume(1, followUp),

@@ -68,7 +68,8 @@ import Testing
         var fixture = BoardFixture()
         let post = call(fixture, 1, .post(board: "default", jobs: [newJob(1), newJob(2)]))
         let claim = call(fixture, 2, .claim(job: jobID(1), who: "w1", leaseMilliseconds: 1000))
-        let (posted, claimed) = (fixture.send(post), fixture.send(claim))
+        let posted = fixture.send(post)
+        let claimed = fixture.send(claim)
         let trash = call(fixture, 3, .trash(ClaimCredential(job: jobID(1), who: "w1"), reason: nil))
         let purge = call(fixture, 4, .purge(board: "default", job: jobID(1)))
         #expect(fixture.send(trash).job?.isGone == false && fixture.send(purge).job?.name == "n")
@@ -88,7 +89,11 @@ import Testing
         var fixture = BoardFixture(limits: limits)
         let post = call(fixture, 1, .post(board: "default", jobs: [newJob(1) { $0.key = "k" }, newJob(2)]))
         _ = fixture.send(post)
-        let replacement = newJob(3) { ($0.key, $0.onConflict, $0.details) = ("k", .replace, Self.large) }
+        let replacement = newJob(3) {
+            $0.key = "k"
+            $0.onConflict = .replace
+            $0.details = Self.large
+        }
         #expect(fixture.send(call(fixture, 2, .post(board: "default", jobs: [replacement]))).job?.details == Self.large)
         let jobs = fixture.send(post).jobs
         #expect(jobs.map(\.isGone) == [false, false] && jobs.map(\.isPartial) == [true, false])
@@ -159,7 +164,8 @@ import Testing
         #expect(kept(sessions[0]) == 10 && kept(sessions[1]) == 5 && kept(sessions[2]) == 8192 / StateCost.retained - 15)
         #expect(fixture.machine.sessions.keptBytes <= limits.retainedBytes)
         InvariantChecker(fixture.machine).checkOrStop()
-        (fixture.session, fixture.sequence) = (sessions[2], 500)
+        fixture.session = sessions[2]
+        fixture.sequence = 500
         _ = fixture.run(.closeSession)
         InvariantChecker(fixture.machine).checkOrStop()
         #expect(fixture.machine.sessions.keptBytes == 15 * StateCost.retained)

@@ -25,7 +25,8 @@ import Testing
 
     @Test func `a board remembers as many complete jobs as it was told, whatever others do`() throws {
         var limits = BoardLimits()
-        (limits.completedJobs, limits.forgottenAtOnce) = (4, 2)
+        limits.completedJobs = 4
+        limits.forgottenAtOnce = 2
         var fixture = BoardFixture(limits: limits)
         consume(1...3, &fixture)
         #expect(fixture.run(Self.set { $0.keepComplete = 6 }) == .done && fixture.kinds == [.changed])
@@ -101,7 +102,11 @@ import Testing
     @Test(arguments: DataFormat.all) func `a board has its own bounds for the pause after a failure`(format: DataFormat) {
         var fixture = BoardFixture(format: format)
         fixture.post(newJob(1))
-        _ = fixture.run(Self.set { ($0.firstBackoff, $0.longestBackoff) = (.milliseconds(10), .milliseconds(25)) })
+        _ = fixture.run(
+            Self.set {
+                $0.firstBackoff = .milliseconds(10)
+                $0.longestBackoff = .milliseconds(25)
+            })
         for pause in [10, 20, 25, 25] as [Int64] {
             _ = fixture.claim(jobID(1))
             #expect(fixture.abandon(jobID(1), failure: "x").error == nil)
@@ -116,12 +121,19 @@ import Testing
         #expect(refused.code == .invalidArgument && fixture.events.isEmpty)
         #expect(fixture.machine.status(of: "default")?.settings.firstBackoff == nil)
         #expect(fixture.run(Self.set(resets: true) { $0.firstBackoff = .seconds(6) }) == .done)
-        #expect(fixture.run(Self.set { ($0.firstBackoff, $0.longestBackoff) = (.seconds(7), .seconds(7)) }) == .done)
+        #expect(
+            fixture.run(
+                Self.set {
+                    $0.firstBackoff = .seconds(7)
+                    $0.longestBackoff = .seconds(7)
+                }) == .done)
     }
 
     @Test func `boards can't ask for more memory than there is`() {
         var limits = BoardLimits()
-        (limits.ownCompletedJobs, limits.ownCompletedBytes, limits.ownBytes) = (100, 1 << 20, 1000)
+        limits.ownCompletedJobs = 100
+        limits.ownCompletedBytes = 1 << 20
+        limits.ownBytes = 1000
         var fixture = BoardFixture(limits: limits)
         #expect(fixture.run(Self.set { $0.keepComplete = 101 }).code == .invalidArgument)
         #expect(fixture.run(Self.set { $0.keepComplete = 60 }) == .done)

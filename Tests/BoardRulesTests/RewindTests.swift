@@ -5,7 +5,8 @@ import Testing
 
 /// A restore sets log time back after a clock was a year ahead.
 @Suite struct RewindTests {
-    private static let (hour, year): (Int64, Int64) = (3_600_000, 365 * 86_400_000)
+    private static let hour: Int64 = 3_600_000
+    private static let year: Int64 = 365 * 86_400_000
 
     private var board = BoardFixture()
 
@@ -23,10 +24,20 @@ import Testing
     }
 
     @Test mutating func `times stay, and a job that became ready too early waits again`() throws {
-        let (soon, late) = (JobTimestamp(milliseconds: 5 * Self.hour), JobTimestamp(milliseconds: 2 * Self.year))
-        board.post(newJob(1) { ($0.notBefore, $0.group) = (soon, "g") }, newJob(2) { $0.notBefore = late })
+        let soon = JobTimestamp(milliseconds: 5 * Self.hour)
+        let late = JobTimestamp(milliseconds: 2 * Self.year)
+        board.post(
+            newJob(1) {
+                $0.notBefore = soon
+                $0.group = "g"
+            }, newJob(2) { $0.notBefore = late })
         jump()
-        board.post(newJob(3) { $0.notBefore = soon }, newJob(4) { ($0.notBefore, $0.expiresAfter) = (late, .seconds(60)) })
+        board.post(
+            newJob(3) { $0.notBefore = soon },
+            newJob(4) {
+                $0.notBefore = late
+                $0.expiresAfter = .seconds(60)
+            })
         _ = try rewind()
         #expect([1, 2, 3, 4].map { board.job($0)?.notBefore } == [soon, late, soon, late])
         #expect(board.take().isEmpty)
@@ -61,8 +72,16 @@ import Testing
 
     @Test mutating func `delays, expiries, leases, keys and pauses keep the time that they had left`() throws {
         jump()
-        board.post(newJob(1) { ($0.delay, $0.expiresAfter) = (.seconds(10), .seconds(20)) })
-        board.post(newJob(2) { ($0.key, $0.keyLasts) = ("k", .seconds(30)) })
+        board.post(
+            newJob(1) {
+                $0.delay = .seconds(10)
+                $0.expiresAfter = .seconds(20)
+            })
+        board.post(
+            newJob(2) {
+                $0.key = "k"
+                $0.keyLasts = .seconds(30)
+            })
         _ = board.claim(jobID(2), lease: 40_000)
         _ = board.run(.pause(PauseRequest(board: "default", flow: .claims, name: "other", milliseconds: 50_000)))
         board.wait(1000)

@@ -125,7 +125,8 @@ import WireFormat
 
     /// Applies the steps that are due, each twice, as two leaders might. Returns the times of the new jobs in seconds.
     private func fire(_ board: inout BoardFixture, with planner: SchedulePlanner = ScheduleTests.planner()) throws -> [Int64] {
-        var (planner, events) = (planner, [JobEvent]())
+        var planner = planner
+        var events = [JobEvent]()
         while let status = try? board.machine.schedule("s", on: "default"), !status.isPaused, status.due <= board.machine.now {
             let step = try planner.step(of: status, on: "default", at: board.machine.now)
             let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .stepSchedule(step))
@@ -182,7 +183,8 @@ import WireFormat
         ])
     func `counting times agrees with listing them while the clock changes`(text: String, around: (String, String)) throws {
         let file = try #require(FileManager.default.contents(atPath: SchedulePlanner.timeZoneFolder + "/" + around.0))
-        let (cron, zone) = (try CronExpression(text), try #require(TimeZoneRules(file: Array(file))))
+        let cron = try CronExpression(text)
+        let zone = try #require(TimeZoneRules(file: Array(file)))
         let start = try #require(RFC3339.parse(around.1 + "T00:00:00Z")).milliseconds / 1000
         let end = start + 4 * 86_400
         let times = Array(sequence(first: start - 1) { cron.first(from: $0 + 1, in: zone) }.dropFirst().prefix { $0 < end })

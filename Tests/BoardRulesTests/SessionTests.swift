@@ -119,7 +119,8 @@ import Testing
     /// Only the leader knows who still waits for a job.
     @Test func `after a pause of the log, sessions have a minute more to be used`() {
         var fixture = BoardFixture()
-        let (used, left) = (fixture.openSession(ttl: 5000), fixture.openSession(ttl: 5000))
+        let used = fixture.openSession(ttl: 5000)
+        let left = fixture.openSession(ttl: 5000)
         fixture.wait(600_000)
         #expect(fixture.machine.hasSession(used) && fixture.machine.hasSession(left))
         fixture.session = used
@@ -137,7 +138,9 @@ import Testing
         var fixture = BoardFixture(limits: limits)
         for _ in 0..<4 { _ = fixture.openSession() }
         #expect(fixture.machine.nextDeadline?.milliseconds == fixture.time + 3_600_000, "more than half of the table is full")
-        let (idle, refused, busy) = (fixture.openSession(), fixture.openSession(), fixture.openSession())
+        let idle = fixture.openSession()
+        let refused = fixture.openSession()
+        let busy = fixture.openSession()
         fixture.session = refused
         #expect(fixture.claim(jobID(9)).code == .notFound)
         fixture.session = busy

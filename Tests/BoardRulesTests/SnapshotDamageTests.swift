@@ -67,7 +67,8 @@ import Testing
     @Test(arguments: DataFormat.all, (runsProofs ? 60 : 66)..<68 as Range<UInt64>)
     func `records in another order are refused`(format: DataFormat, seed: UInt64) throws {
         let bytes = try Self.sample(seed, blocks: 150, format: format)
-        var (records, rest) = ([bytes.prefix(8)], bytes.dropFirst(8))
+        var records = [bytes.prefix(8)]
+        var rest = bytes.dropFirst(8)
         while !rest.isEmpty {
             records.append(rest.prefix(4 + rest.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }))
             rest = rest.dropFirst(records[records.count - 1].count)

@@ -33,16 +33,17 @@ import Testing
             saved.state = try SnapshotService.read(bytes, cut: &cuts)
             InvariantChecker(saved.state.machine).checkOrStop()
             #expect(saved.bytes == bytes && saved.state.index == fed.state.index, "step \(step)")
-            let oldest = fed.state.history.oldest
-            #expect(saved.state.history.oldest == oldest)
-            #expect(saved.state.history.events(from: oldest) == fed.state.history.events(from: oldest))
+            let oldest = fed.state.recentEvents.oldest
+            #expect(saved.state.recentEvents.oldest == oldest)
+            #expect(saved.state.recentEvents.events(from: oldest) == fed.state.recentEvents.events(from: oldest))
             #expect(try RandomCommandTests.contents(saved.state.machine) == RandomCommandTests.contents(fed.state.machine))
         }
         let expected: Set<JobEvent.Kind> = [
             .posted, .claimed, .extended, .abandoned, .failed, .leaseExpired, .consumed, .trashed, .restored, .purged, .changed,
         ]
         #expect(kinds.isSuperset(of: expected))
-        #expect(fed.state.history.oldest > 1)
+        #expect(fed.state.recentEvents.oldest > 1)
+        #expect((fed.state.machine.outputBytes > 0) == (history.last >= .seven))
     }
 
     /// Checks the bytes with a page of about this size in memory. Returns the last entry in the state.
@@ -134,11 +135,11 @@ import Testing
         while fixture.state.machine.lastPosition < 300 {
             maker.took(fixture.apply(try maker.block(for: fixture.state.machine), at: maker.time).outcomes)
         }
-        let next = fixture.state.history.nextPosition
+        let next = fixture.state.recentEvents.nextPosition
         for (remembered, kept) in [(1, 1), (99, 99), (100, 100), (1000, 100)] as [(Int, UInt64)] {
             let read = try SnapshotService.read(fixture.bytes, rememberedEvents: remembered, cut: &cuts)
-            #expect(read.history.oldest == next - kept && read.history.nextPosition == next)
-            #expect(read.history.events(from: next - kept) == fixture.state.history.events(from: next - kept))
+            #expect(read.recentEvents.oldest == next - kept && read.recentEvents.nextPosition == next)
+            #expect(read.recentEvents.events(from: next - kept) == fixture.state.recentEvents.events(from: next - kept))
         }
     }
 
@@ -151,7 +152,9 @@ import Testing
                 session: sequence == 0 ? 0 : 1, sequence: sequence, acknowledgedBelow: min(sequence, 2), command: command)
         }
         let second = newJob(2, "b") {
-            ($0.details, $0.key, $0.expiresAfterMilliseconds) = (Array("[2]".utf8), "k", 9000)
+            $0.details = Array("[2]".utf8)
+            $0.key = "k"
+            $0.expiresAfterMilliseconds = 9000
         }
         _ = fixture.apply([call(0, .openSession(sessionKey(1), ttlMilliseconds: 60_000))], at: 1000)
         _ = fixture.apply([call(1, .post(board: "jobs", jobs: [newJob(1, "a"), second, newJob(3, "c")]))], at: 2000)

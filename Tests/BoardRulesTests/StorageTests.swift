@@ -117,7 +117,8 @@ import Testing
 
     @Test func `keys are told apart by board and by text, however the text is written`() {
         var keys = SplitDictionary<BoardKey, Slot>()
-        let (first, second) = (BoardIndex(0), BoardIndex(1))
+        let first = BoardIndex(0)
+        let second = BoardIndex(1)
         keys[first, "caf\u{e9}"] = Slot(1)
         keys[second, "caf\u{e9}"] = Slot(2)
         #expect(keys[first, "cafe\u{301}"] == Slot(1) && keys[second, "cafe\u{301}"] == Slot(2) && keys[first, "cafe"] == nil)

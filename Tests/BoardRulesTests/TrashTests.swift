@@ -32,7 +32,11 @@ import Testing
 
     @Test func `a restored job has its old place, and its failures count from 0 again`() {
         var fixture = BoardFixture()
-        fixture.post(newJob(1) { ($0.maxFailures, $0.expiresAfterMilliseconds) = (1, 5000) }, newJob(2))
+        fixture.post(
+            newJob(1) {
+                $0.maxFailures = 1
+                $0.expiresAfterMilliseconds = 5000
+            }, newJob(2))
         _ = fixture.claim(jobID(1))
         #expect(fixture.abandon(jobID(1), failure: "x").job?.state == .trashed)
         fixture.wait(6000)

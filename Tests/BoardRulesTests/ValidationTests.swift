@@ -131,9 +131,20 @@ import Testing
     @Test func `of two ways to say the same, a request has one`() {
         let moment = JobTimestamp(milliseconds: 5)
         let jobs: [(inout NewJob) -> Void] = [
-            { ($0.notBefore, $0.delay) = (moment, .seconds(1)) },
-            { ($0.key, $0.keyUntil, $0.keyLasts) = ("k", .time(moment), .seconds(1)) },
-            { ($0.key, $0.keyUntil, $0.keyLasts) = ("k", .claimed, .seconds(1)) },
+            {
+                $0.notBefore = moment
+                $0.delay = .seconds(1)
+            },
+            {
+                $0.key = "k"
+                $0.keyUntil = .time(moment)
+                $0.keyLasts = .seconds(1)
+            },
+            {
+                $0.key = "k"
+                $0.keyUntil = .claimed
+                $0.keyLasts = .seconds(1)
+            },
         ]
         for change in jobs {
             #expect(Self.post(change) == .invalidArgument)
@@ -145,10 +156,15 @@ import Testing
     }
 
     @Test func `what would have no effect is refused`() {
-        #expect(Self.post { ($0.key, $0.keyLasts) = ("k", .zero) } == .invalidArgument)
+        #expect(
+            Self.post {
+                $0.key = "k"
+                $0.keyLasts = .zero
+            } == .invalidArgument)
         #expect(Self.code(.pause(PauseRequest(board: "b", flow: .claims, milliseconds: 0))) == .invalidArgument)
         var settings = BoardSettings()
-        (settings.firstBackoff, settings.longestBackoff) = (.seconds(2), .seconds(1))
+        settings.firstBackoff = .seconds(2)
+        settings.longestBackoff = .seconds(1)
         #expect(Self.code(.configure(board: "b", settings, resets: false)) == .invalidArgument)
         settings.longestBackoff = .seconds(2)
         #expect(Self.code(.configure(board: "b", settings, resets: false)) == nil)

@@ -32,7 +32,7 @@ class Cluster(Nodes):
         request = urllib.request.Request(
             self.url(node) + path, json.dumps(body).encode(), {"Content-Type": "application/json"}, method=method)
         with urllib.request.urlopen(request, timeout=20) as answer:
-            return json.load(answer)
+            return json.loads(answer.read() or b"{}")
 
     def get(self, path, node=1):
         with urllib.request.urlopen(self.url(node) + path, timeout=20) as answer:

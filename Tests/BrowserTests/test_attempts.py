@@ -1,4 +1,4 @@
-"""The durations and attempts of steps, holds, and restores after a handled failure."""
+"""The durations and attempts of steps, holds, restores after a handled failure, and what a job emits, logs and answers."""
 
 from cluster import eventually
 from test_texts import FAILURE, HEBREW, HIDDEN, MARKUP
@@ -9,7 +9,7 @@ MISFIT = "step 'ship' was recorded as a step, but the code now calls a child"
 
 
 def error(message: str) -> dict:
-    return {"type": "CarrierDown", "message": message}
+    return {"type": "CarrierDown", "message": message, "stack": f"at book (carrier.py:7)\nat {MARKUP}"}
 
 
 class AttemptTests(WorkflowCase):
@@ -39,7 +39,7 @@ class AttemptTests(WorkflowCase):
         return job
 
     def check_for_internal_names(self) -> None:
-        self.assertNotIn("$attempt", self.browser.page_source)
+        self.assertNotRegex(self.browser.page_source, r"\$(attempt|answer|retry)")
 
     def test_a_step_shows_its_duration_and_its_attempts(self):
         job = self.start("shop")
@@ -56,7 +56,11 @@ class AttemptTests(WorkflowCase):
         self.find(".why", "Step ship has failed 2 times. Its next attempt is at")
         self.find(".why .failure", "CarrierDown: 503 from the carrier")
         self.press(".attempts summary", "2 failed attempts")
-        self.find(".attempt", 'after 20 ms\ntype="CarrierDown", message="no route"')
+        self.find(".attempt", "after 20 ms\nCarrierDown: no route")
+        self.find(".attempt:last-child", "attempt 2 failed at")
+        self.press(".attempt summary", "503 from the carrier")
+        self.find(".attempt pre", "at book (carrier.py:7)")
+        self.find("dd", "3, with 3 in steps")
         self.expect(".family .step", ["charge", "label", "ship"])
         self.find(".timeline", "waits for a retry of ship")
         self.assertNotIn("Claims", self.texts("dt"))
@@ -65,9 +69,76 @@ class AttemptTests(WorkflowCase):
         self.show_list("shop")
         self.find(".awaited", "retries ship in")
         self.check_for_internal_names()
+        self.expect("[data-label=Failures] .late", ["3"])
+        self.find("tbody .failure:not(.muted)", "step 'ship': CarrierDown: 503")
+        self.press("tbody button", "Retry")
+        eventually("its backoff is over", lambda: "suspended" not in self.read(job))
+        self.record(job, {"name": "ship", "duration_ms": 1})
+        self.call(job, {"name": "delivered", "kind": "signal"})
+        self.show_list("shop")
+        self.find("tbody .failure.muted", "Overcome: step 'ship'")
+        self.assertNotIn("Retry", self.texts("tbody button"))
+        self.show("overview")
+        self.find(".failures", "step 'ship': CarrierDown: 503")
         self.show("events?board=shop")
         self.find("tbody", "woken by a retry of label")
         self.check_for_internal_names()
+
+    def emit(self, job: str, first: int, *values: tuple[str, str | None, object], **body) -> None:
+        """Each value has its topic and its step before it."""
+        items = [{"topic": topic, "step": step, "value": value} for topic, step, value in values]
+        fence = self.read(job)["fence"]
+        self.cluster.post(f"{self.path(job)}/emit", {"who": "w", "fence": fence, "first": first, "values": items, **body})
+
+    def test_output_and_log_appear_live_by_step_and_attempt(self):
+        job = self.start("chat")
+        self.send(job, "signal", name="say", value="hello", request="first")
+        self.record(job, {"name": "say", "kind": "signal"})
+        self.show(f"jobs/{job}")
+        self.find(".steps li", "got the request say, and has not answered it")
+        line = {"level": "warning", "message": f"slow {MARKUP} {HIDDEN}", "fields": {"ms": 900}, "stack": MARKUP}
+        self.emit(job, 0, ("status", None, {"id": 2**64}), ("tokens", "think", "Hel"), ("$log", "think", line))
+        self.expect(".emitted .values", ['{"id":18446744073709551616}', "Hel"])
+        self.attempt(job, "think", 1, "cut off")
+        self.record(job, {"name": "pause"})
+        self.emit(job, 0, ("tokens", "think", "Hello "), ("tokens", "think", f"{MARKUP} {HIDDEN}"), ("$log", "think", [7]))
+        self.find(".emitted div.values", f"Hello {MARKUP} a\\u202Eb")
+        self.expect(".emitted del", ["Hel"])
+        self.expect(".log li > p", ["step think, attempt 1", "step think, attempt 2"])
+        for text in [f"slow {MARKUP}", '{"ms":900}', "[7]"]:
+            self.find(".log div.values", text)
+        self.assertEqual(self.texts(".output li.late"), [])
+        self.emit(job, 9, ("status", None, "!"), counts={"status": 2})
+        self.find(".emitted li:nth-last-child(2)", "may be missing")
+        self.send(job, "extend", who="w", lease_ms=HOUR, progress={"turn": 1})
+        self.record(job, {"name": "think"}, {"name": "$answer:say", "value": "done", "answers": "first"})
+        self.call(job, {"name": "approve", "kind": "signal"})
+        self.send(job, "signal", name="say", value="again", request="second")
+        self.find(".steps li", 'answer to say\n"done"')
+        self.find(".inbox li", "a request")
+        self.find(".panel", 'Last progress\n{\n  "turn": 1')
+        self.assertNotIn("has not answered", self.find(".steps").text)
+        self.check_for_internal_names()
+        self.check_page("output")
+        self.look("output")
+
+    def test_pages_keep_only_the_latest_output_and_hold_no_connection(self):
+        job = self.start("flood")
+        self.record(job, {"name": "start"})
+        self.emit(job, 0, ("$log", None, {"level": "info", "message": "started"}))
+        for first in range(1, 12_000, 4000):
+            self.emit(job, first, *(("n", None, number) for number in range(first, first + 4000)))
+        self.show(f"jobs/{job}")
+        self.find(".emitted .values > :last-child", "12000")
+        self.assertEqual(self.browser.execute_script("return document.querySelectorAll('.emitted .values > *').length"), 2000)
+        for first in range(12_001, 12_009):
+            self.emit(job, first, ("n", None, f"{'word ' * 12_000}{first}"))
+        count = "return [...document.querySelectorAll('.emitted .values > *')].map((one) => one.textContent.slice(-5))"
+        eventually("it has the last four", lambda: self.browser.execute_script(count) == ["12005", "12006", "12007", "12008"])
+        self.find(".emitted", "only the latest")
+        self.expect(".log-line div", ["started"])
+        requests = self.browser.execute_script("return performance.getEntriesByType('resource').map(({ name }) => name)")
+        self.assertEqual({"wait_ms" in one for one in requests if "/output?" in one}, {False})
 
     def test_a_restore_starts_the_count_of_attempts_again(self):
         job = self.start("again")

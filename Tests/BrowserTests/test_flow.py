@@ -109,6 +109,18 @@ class FlowTests(ConsoleCase):
         self.find("footer", "--stored")
         self.look("archive")
 
+    def test_the_archive_of_all_boards_has_those_that_were_removed(self) -> None:
+        self.cluster.post("v1/boards/left/set", {"keep_complete": 1})
+        for name in ("farewell", "last"):
+            job = self.post("left", name=name, details={"to": name})
+            for action in ("claim", "consume"):
+                self.cluster.post(f"v1/boards/left/jobs/{job}/{action}", {"who": "me"})
+        self.cluster.post(f"v1/boards/left/jobs/{job}/purge", {})
+        self.cluster.post("v1/boards/left/set", {"reset": True})
+        for wanted in ("name=farewell", "details.to=farewell"):
+            self.show_list("*", filter=wanted, stored="true")
+            self.expect(".job", ["farewell"])
+
     def test_a_dependant_waits_and_is_restored_with_its_dependency(self) -> None:
         first = self.post("chain", name="build")
         second = self.post("chain", name="deploy", after=[first])

@@ -91,15 +91,16 @@ class ListTests(ConsoleCase):
         states = [self.cluster.get(f"v1/jobs/{uuid}")["state"] for uuid in [*uuids, other]]
         self.assertEqual(states, ["UNCLAIMED", "UNCLAIMED", "TRASHED"])
 
-    def test_a_retry_warns_of_cancelled_jobs(self):
-        for name in ["one", "two"]:
-            self.post("revived", "trashed", name=name, failure="cancelled")
+    def test_a_retry_of_all_leaves_cancelled_jobs(self):
+        cancelled = self.post("revived", "trashed", name="one", failure="cancelled")
+        failed = self.post("revived", "trashed", name="two", failure="broken")
         self.show_list("revived", filter="state=trashed")
-        for place, label in [("tbody button", "Retry"), (".tabs button", "Retry all")]:
-            self.press(place, label)
-            self.find("dialog", "This restores 1 cancelled job.")
-            self.confirm()
-        self.find(".empty")
+        self.press(".tabs button", "Retry all")
+        self.find("dialog", "1 job of revived matches")
+        self.find("dialog", "was cancelled")
+        self.confirm()
+        eventually("the retry", lambda: self.cluster.get(f"v1/jobs/{failed}")["state"] == "UNCLAIMED")
+        self.assertEqual(self.cluster.get(f"v1/jobs/{cancelled}")["state"], "TRASHED")
 
     def test_a_uuid_is_found_on_any_board(self):
         uuid = self.post("far", "complete", name="sought")

@@ -40,7 +40,7 @@ class StepTests(ConsoleCase):
         self.find(".timeline", "signal note")
         self.look("suspended")
         self.press(".steps summary")
-        self.find(".steps pre", '"type": "OSError"')
+        self.find(".steps pre", "OSError: no route")
         self.press(".steps li a")
         self.find("h1", "packing")
         self.press("dd a", job[:8])

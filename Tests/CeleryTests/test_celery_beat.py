@@ -156,11 +156,36 @@ def test_runs_do_not_overtake_plain_tasks(broker, beat, order, default):
 def test_only_this_apps_removed_and_moved_entries_are_deleted(broker, beat):
     beat(broker.app("shop2"), theirs=entry())
     beat(broker.app(options={"prefix": f"{broker.prefix}staging."}), staged=entry())
-    beat(broker.app(), kept=entry(), moved=entry(), removed=entry(options={"queue": "old"}), unfit=entry())
+    beat(broker.app(), kept=entry(), moved=entry(), removed=entry(), unfit=entry())
     broker.board().pause_schedule(stored(broker)["kept"][1].schedule)
     beat(broker.app(), kept=entry(), moved=entry(options={"queue": "new"}), unfit=entry(0.5))
     assert queues(broker) == {"theirs": "celery", "staged": "staging.celery", "kept": "celery", "moved": "new"}
     assert stored(broker)["kept"][1].paused
+
+
+@pytest.mark.parametrize("settings", [{"task_default_queue": "billing"}, {"task_routes": {"bill": {"queue": "billing"}}}])
+def test_two_projects_with_one_name_keep_their_schedules(broker, beat, caplog, settings):
+    shop, billing = broker.app("proj", result_expires=60), broker.app("proj", result_expires=60, **settings)
+    # Other tests' tasks may be shared with every app.
+    for name in [name for name in billing.tasks if not name.startswith("celery.")]:
+        del billing.tasks[name]
+    beat(shop, ship=entry())
+    beat(billing, bill=entry(task="bill"), removed=entry(task="bill"))
+    beat(billing, bill=entry(task="bill"))
+    beat(shop, ship=entry())
+    found = {(queue, each.schedule.rpartition(":")[2]) for queue, each in broker.schedules()}
+    assert {each for each in found if each[1] != "celery.backend_cleanup"} == {("celery", "ship"), ("billing", "bill")}
+    assert f"jobboard schedule delete celery:{broker.prefix}proj:bill --board={broker.prefix}billing" in caplog.text
+
+
+@pytest.mark.parametrize("use", ["task", "task_queues", "entry"])
+def test_a_removed_entry_is_deleted_from_any_queue_that_the_app_uses(broker, beat, use):
+    beat(broker.app(), removed=entry(options={"queue": "mail"}))
+    app = broker.app(task_queues=[Queue("mail")] if use == "task_queues" else None)
+    if use == "task":
+        app.task(nothing, name="send", queue="mail", shared=False)
+    beat(app, **({"unfit": entry(0.5, options={"queue": "mail"})} if use == "entry" else {}))
+    assert not stored(broker)
 
 
 def test_odd_entry_names_stay_apart(broker, beat):

@@ -178,11 +178,12 @@ def test_a_lasting_queue_with_a_uuid_in_its_name_has_its_own_board(broker):
     assert job.not_before is not None and job.expires_on is None
 
 
-def test_the_key_prefix_of_redis_keeps_apps_apart_and_a_typo_is_named(broker, caplog):
-    connection = broker.connect(prefix=None, global_keyprefix=f"{broker.prefix}shop:", prefx="a")
+def test_the_key_prefix_of_redis_keeps_apps_apart_and_a_typo_is_refused(broker):
+    connection = broker.connect(prefix=None, global_keyprefix=f"{broker.prefix}shop:")
     connection.Producer().publish("x", routing_key="celery")
     assert broker.boards() == {"shop.celery"}
-    assert "did you mean 'prefix'?" in caplog.text
+    with pytest.raises(errors.InvalidArgument, match="no transport option 'prefx'; write 'prefix'"):
+        broker.connect(prefx="a").ensure_connection()
 
 
 @pytest.mark.long

@@ -81,7 +81,8 @@ import WireFormat
         let proxy = try await TamperingProxy()
         proxy.pass(to: cluster.clientPorts[leader - 1])
         var configuration = JobboardClient.Configuration(endpoints: [.hostname("127.0.0.1", port: proxy.port)])
-        (configuration.followsLeader, configuration.learnsNodes) = (false, false)
+        configuration.followsLeader = false
+        configuration.learnsNodes = false
         let poster = try JobboardClient(configuration)
         _ = try await poster.post(NewJob(name: "opens the session"), board: "other", timeout: .seconds(30))
 

@@ -38,10 +38,10 @@ import WireFormat
             "claimEnd": ["lease_until", "session"], "isPartial": ["partial"], "isGone": ["gone"], "origin": [], "options": [],
             "rare": [], "extras": [], "turn": [], "part": [], "marks": [], "parents": kin, "workflow": [], "hasWaited": [],
             "inbox": ["signals"], "suspension": ["suspended"], "caller": ["called_by"], "hook": ["on_trash"],
-            "hookJobs": ["on_trash_job"], "omitted": ["omitted_steps"], "overcome": ["overcome_failures"], "rank": [],
+            "hookJobs": ["on_trash_job"], "omitted": ["omitted_steps"], "countsAtLastStep": ["overcome_failures"], "rank": [],
             "needsRaces": [], "hasClaimStart": ["claimed_on"], "movedResultBytes": [], "referencedBytes": [],
-            "cancelledRun": [], "undone": [], "ownerSeesRaces": ["steps_version"],
-            "ownerKnowsAttempts": ["steps_version"], "errorRecording": ["strict", "held"],
+            "cancelledRun": [], "undone": [], "earlierRun": [], "ownerSeesRaces": ["steps_version"],
+            "ownerKnowsAttempts": ["steps_version"], "errorRecording": ["strict", "held"], "isSameExplicit": ["on_conflict"],
             "isFailureLimitDefault": ["max_failures_is_default"], "isMaxFailuresDefault": ["max_failures_is_default"],
         ]
         let names = values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) }
@@ -98,7 +98,8 @@ import WireFormat
     }
 
     private func postWaiting(_ way: Interfaces.Way, _ interfaces: inout Interfaces) async throws {
-        let (client, board) = (interfaces.client, "\(way)-waiting")
+        let client = interfaces.client
+        let board = "\(way)-waiting"
         var first = NewJob(id: FieldSample.dependency, name: "first")
         first.group = "earlier"
         try await client.post(first, board: board)
@@ -123,15 +124,20 @@ import WireFormat
         let job = try await client.post(NewJob("order"), board: "strict").job
         _ = try await client.claim(job.id, worker: "ann", board: "strict")
         var want = StepRequest(ClaimCredential(board: "strict", job: job.id, who: "ann"), steps: [])
-        (want.recordsErrors, want.hold) = (true, "changed")
+        want.recordsErrors = true
+        want.hold = "changed"
         _ = try await client.perform(.record(want))
         #expect(try await interfaces.read(job.id, on: "strict").job.hold?.reason == "changed")
     }
 
     private func fillTheWorkflowsFields(_ interfaces: inout Interfaces) async throws {
-        let (client, board) = (interfaces.client, "workflow")
-        var (parent, child) = (NewJob("order"), NewJob("pack"))
-        (parent.id, child.id, parent.onTrash) = (.random(), .random(), NewJob("refund"))
+        let client = interfaces.client
+        let board = "workflow"
+        var parent = NewJob("order")
+        var child = NewJob("pack")
+        parent.id = .random()
+        child.id = .random()
+        parent.onTrash = NewJob("refund")
         try await client.post(parent, board: board)
         try await client.signal(.job(parent.id), "early", json: Array("2468".utf8), board: board)
         _ = try await client.claim(parent.id, worker: "ann", board: board)
@@ -147,9 +153,12 @@ import WireFormat
     }
 
     private func fillTheFieldsOfFormatFive(_ interfaces: inout Interfaces) async throws {
-        let (client, board) = (interfaces.client, "progress")
+        let client = interfaces.client
+        let board = "progress"
         var job = NewJob("order")
-        (job.id, job.maxFailures, job.isMaxFailuresDefault) = (.random(), 20, true)
+        job.id = .random()
+        job.maxFailures = 20
+        job.isMaxFailuresDefault = true
         try await client.post(job, board: board)
         _ = try await client.claim(job.id, worker: "ann", board: board)
         try await client.abandon(job.id, worker: "ann", delay: .zero, failure: "out of ink", board: board)
@@ -164,7 +173,9 @@ import WireFormat
 
     /// Takes a job through every step that sets a field.
     private func fillTheBoardsFields(_ interfaces: inout Interfaces) async throws {
-        let (client, id, board) = (interfaces.client, FieldSample.id, "library-absolute")
+        let client = interfaces.client
+        let id = FieldSample.id
+        let board = "library-absolute"
         _ = try await client.claim(id, worker: "ann", board: board)
         try await client.extend(
             id, worker: "ann", progressJSON: Array("[1234]".utf8), checkpoint: Array("[4321]".utf8), board: board)

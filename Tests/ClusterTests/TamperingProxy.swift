@@ -77,7 +77,8 @@ final class TamperingProxy: Sendable {
         }
 
         func channelActive(context: ChannelHandlerContext) {
-            let (dialled, state) = (context.channel, state)
+            let dialled = context.channel
+            let state = state
             ClientBootstrap(group: context.eventLoop)
                 .connect(host: "127.0.0.1", port: state.withLockedValue { $0.target })
                 .flatMapThrowing { onward in

@@ -12,6 +12,7 @@ from jobboard import _nodes
 
 TIMEOUT = int(os.environ.get("CONFORMANCE_TIMEOUT", _nodes.TIMEOUT))
 HOUR_MS = 3_600_000
+_MARKS = tuple(f"$retry#parts:#{kind}:" for kind in ("calls", "empty", "inner", "skipped"))
 
 
 class Refusal(AssertionError):
@@ -146,7 +147,8 @@ class Board:
         return self.complete(uuid)["result"]
 
     def steps(self, uuid):
-        return {step["name"]: step for step in self.ask(f"jobs/{uuid}/steps")["steps"]}
+        """Without the marks by which later runs recognise the job's work. The replay transcripts check those."""
+        return {step["name"]: step for step in self.ask(f"jobs/{uuid}/steps")["steps"] if not step["name"].startswith(_MARKS)}
 
     def history(self, uuid):
         return self.ask(f"jobs/{uuid}/history")["events"]

@@ -25,10 +25,17 @@ OMITTED = {
 
 #: Behaviour that isn't shared. The tests expect the difference.
 BEHAVIOUR = {
+    "python": {
+        "copies a waiting claim": "its claim is a call with one answer, so no later claim can begin beside an overdue one",
+    },
+    "typescript": {
+        "repeats a request that a proxy refuses": "as released",
+    },
     "swift": {
         "speaks no HTTP": "it has the binary protocol, so its own tests play an older cluster",
         "reads no durations": "it takes a Duration",
         "claims only known names": "its claims list the registered names",
+        "gives tasks no key": "it registers only handlers, and each job has its own options",
         "passes no trace on": "it sends only the traceparent that a job is given",
     },
 }
@@ -42,7 +49,6 @@ DECISIONS = {
         "reports a run whose claim is lost": "the cluster refuses that, and the worker then warns that the job may run again",
         "keeps the claim of a stuck handler that keeps its slot": "only the worker's command can end it, as released",
         "stops if a consume is forbidden": "as released",
-        "trashes a job whose refused outcome can't be stored": "as released; the others have always run the task again",
         "ends at any outage in which it could be idle": "as released",
         "interrupts no handler at the end of the grace period": "it can't interrupt a thread; closing the loop cancels the rest",
         "gives its last reports 2 s instead of 5 s": "as released",
@@ -61,6 +67,30 @@ DECISIONS = {
         "abandons each job at the end of the grace period": "the others leave that to closing the session",
         "repeats a claim that meets a quota or a read-only cluster": "as released",
         "outlasts an outage when it runs until it is idle": "only tests run it so, and their context ends it",
+    },
+}
+
+#: Where the replay cores decide differently. A library's differences.txt shows each under its name, beside a shared case.
+REPLAY = {
+    "swift": {
+        "records a wait early only beside a working step": "without one, the suspension follows at once",
+        "refuses a longer list at once": "it leaves a mark when it calls a list in parts",
+        "takes a failed attempt to have passed a race": "the job has gone on from the winner, which it keeps",
+        "refuses an unstored step again in the same way": "as released",
+        "matches the waits of one name by their order": "it refuses a name that two branches share",
+        "lists the awaited steps in the order of the requests": "any of them wakes the job",
+        "starts each branch at the job's beginning": "it can't tell which task has started another",
+    },
+    "typescript": {
+        "tells equal waits apart by their recorded order": "its branches get their outcomes in that order",
+        "gives back no signal for a wait that is not recorded": "such a wait has taken none",
+    },
+    "go": {
+        "refuses a longer list at once": "it gives the other branches their time before the request",
+        "suspends a job without branches at once": "nothing else can have work",
+        "keeps a signal that an earlier run has gone on after": "that run has received it",
+        "hands out settled waits in their recorded order": "the branches then go on as they did at first",
+        "holds a job for a wait that followed an unrecorded error": "it can't tell that from a changed signal",
     },
 }
 

@@ -35,10 +35,12 @@ def add_workflow(board):
         {"name": "child", "kind": "child", "job": {"name": "child", "uuid": child}, "digest": "0123456789abcdef"},
         {"name": "sleep", "kind": "sleep", "until": LATER},
         {"name": "wait", "kind": "signal", "signal": "approval"},
+        {"name": "asked", "kind": "signal"},
     ]
     board.act(uuid, "record", steps=steps, suspend={"all": ["sleep", "wait"]})
     board.act(child, "consume", result="x" * 20_000)
     board.signal(uuid, "early", {"by": "Ann"})
+    board.ask(f"jobs/{uuid}/signal", {"name": "asked", "request": "r-1"})
 
 
 def add_interrupted_workflows(board):

@@ -22,7 +22,7 @@ def test_a_retry_skips_recorded_steps_and_kept_errors(worker):
     assert worker.steps_run(uuid) == ["a", "b", "c"]
     a, b, c = worker.board.steps(uuid).values()
     assert (a["state"], a["value"], b["state"], c["state"]) == ("done", {"id": 7}, "failed", "done")
-    assert b["value"].keys() == {"type", "message"} and b["value"]["message"] == "declined"
+    assert b["value"].keys() - {"stack"} == {"type", "message"} and b["value"]["message"] == "declined"
 
 
 def test_a_sleep_suspends_the_job_and_is_no_attempt(worker):
@@ -66,7 +66,7 @@ def test_children_give_their_results_in_order(worker):
 
 def test_a_large_result_of_a_child_is_fetched(worker):
     uuid = worker.post(flow(do("call", "large", job=job("echo", value=LARGE)), do("wait", "end")))
-    assert worker.board.suspended(uuid, "end")["steps"][0]["referenced"]
+    assert [step["name"] for step in worker.board.suspended(uuid, "end")["steps"] if step.get("referenced")] == ["large"]
     worker.board.signal(uuid, "end")
     assert worker.board.result(uuid) == [LARGE, None]
 
@@ -82,7 +82,8 @@ def test_a_failed_child_trashes_its_caller_unless_that_is_caught(worker):
 
 def test_a_restored_caller_calls_its_failed_child_again(worker):
     board, uuid = worker.board, worker.post(flow(do("step", "once", value=1), do("call", "child", job=REJECTED)))
-    child = board.trashed(uuid)["steps"][1]["child"]
+    board.trashed(uuid)
+    child = board.steps(uuid)["child"]["child"]
     board.ask(f"jobs/{uuid}/restore", {})
     assert board.result(uuid) == [1, "done"]
     assert board.steps(uuid)["child"]["child"] == child and worker.steps_run(uuid) == ["once"]
@@ -91,7 +92,8 @@ def test_a_restored_caller_calls_its_failed_child_again(worker):
 @pytest.mark.parametrize("detach", [False, True], ids=["attached", "detached"])
 def test_a_cancel_reaches_a_child_unless_it_is_detached(worker, detach):
     board, uuid = worker.board, worker.post(flow(do("call", "child", job=flow(do("wait", "end")), detach=detach)))
-    child = board.suspended(uuid, "child")["steps"][0]["child"]["uuid"]
+    board.suspended(uuid, "child")
+    child = board.steps(uuid)["child"]["child"]["uuid"]
     board.suspended(child, "end")
     worker.ask("cancel", uuid=uuid)
     if detach:

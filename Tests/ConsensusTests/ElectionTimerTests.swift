@@ -9,7 +9,8 @@ import Testing
 
     @Test func `a node with little disk headroom waits until all others have tried`() {
         for seed in 1...100 as ClosedRange<UInt64> {
-            var (ample, short) = (timer(seed: seed), timer(seed: seed + 1000))
+            var ample = timer(seed: seed)
+            var short = timer(seed: seed + 1000)
             ample.reset(now: 1000, settings, headroom: .ample)
             short.reset(now: 1000, settings, headroom: .exhausted)
             #expect(ample.deadline >= 1000 + settings.electionTimeout)

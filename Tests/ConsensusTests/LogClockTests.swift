@@ -14,7 +14,8 @@ import Testing
     }
 
     @Test func `a leap ahead is taken in at a quarter more than true time, however often it is asked`() {
-        var (once, often) = (clock(), clock())
+        var once = clock()
+        var often = clock()
         once.advance(to: Moment(monotonic: 5000, wall: 4_000_000))
         for passed: UInt64 in 1...4000 { often.advance(to: Moment(monotonic: 1000 + passed, wall: 4_000_000 - 4000 + passed)) }
         #expect(once.wall == 505_000)

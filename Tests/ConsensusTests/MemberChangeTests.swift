@@ -135,7 +135,8 @@ struct MemberChangeTests {
 
     @Test func `configurations survive their encoding, and other bytes are refused`() throws {
         var first = Configuration(voters: ids(1, 2, 3))
-        (first.index, first.format) = (9, .two)
+        first.index = 9
+        first.format = .two
         first = first.changing(to: ids(1, 4, .max), learners: ids(4, .max).map { Configuration.Learner(id: $0, nonce: .max) })
         for configuration in sequence(first: first, next: \.nextStep) {
             let bytes = configuration.bytes

@@ -8,7 +8,8 @@ import Testing
         var plain = Array(0...1024)
         let before = PagedArray(plain)
         var after = before
-        (plain[index], after[index]) = (-1, -1)
+        plain[index] = -1
+        after[index] = -1
         after.append(7)
         #expect(Array(after) == plain + [7])
         #expect(Array(before) == Array(0...1024))

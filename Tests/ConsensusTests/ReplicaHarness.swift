@@ -135,7 +135,10 @@ struct ReplicaHarness {
         for write in shelves[id]!.ordered {
             if let state = write.hardState { shelves[id]!.hardState = state }
             if let from = write.truncateFrom { shelves[id]!.entries.removeAll { $0.index >= from } }
-            if let base = write.reset { (shelves[id]!.base, shelves[id]!.entries) = (base, []) }
+            if let base = write.reset {
+                shelves[id]!.base = base
+                shelves[id]!.entries = []
+            }
             shelves[id]!.entries += write.entries
         }
         shelves[id]!.ordered = []

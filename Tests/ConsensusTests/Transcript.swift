@@ -31,7 +31,10 @@ struct Transcript {
     }
 
     mutating func take() -> [String] {
-        defer { (lines, losses) = ([], [:]) }
+        defer {
+            lines = []
+            losses = [:]
+        }
         return lines
     }
 

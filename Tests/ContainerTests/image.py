@@ -19,7 +19,8 @@ PROGRAM = "/usr/local/bin/jobboard"
 ENTER = """
 root=$0; hostname "$1"; shift
 while [ "$1" != -- ]; do
-    if [ -d "$1" ]; then mkdir -p "$root$2"; elif [ ! -e "$root$2" ]; then install -D /dev/null "$root$2"; fi
+    # All commands of a container share its root. Replacing a file would undo another command's mount on it.
+    if [ -d "$1" ]; then mkdir -p "$root$2"; elif [ ! -e "$root$2" ]; then mkdir -p "$(dirname "$root$2")"; : >>"$root$2"; fi
     mount --rbind "$1" "$root$2"
     [ "$3" = rw ] || mount -o remount,bind,ro "$root$2"
     shift 3

@@ -62,7 +62,9 @@ import Testing
     }
 
     @Test func `every state that a power loss can leave keeps what was acknowledged`() throws {
-        var (call, states, whole) = (1, 0, 0)
+        var call = 1
+        var states = 0
+        var whole = 0
         var random = SeededRandom(5)
         while call < 1000 {
             var logRun = LogRun()

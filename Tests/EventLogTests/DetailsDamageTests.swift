@@ -23,7 +23,8 @@ import Testing
             for mask in [1 << UInt8(offset % 8), UInt8.max] {
                 let disk = whole.copy()
                 disk.corrupt(mask, ofByte: offset, in: name)
-                let (folder, file) = (try DetailsFolder(on: disk), try checked(disk))
+                let folder = try DetailsFolder(on: disk)
+                let file = try checked(disk)
                 try #require(folder.copies == (hasIndex ? copies : others), "byte \(offset)")
                 try #require(folder.readable(copies, bytes: 60) == others.map(\.key), "byte \(offset)")
                 try #require(file.isDamaged && file.copies == others && file.damaged == (hasIndex ? hit : []), "byte \(offset)")
@@ -77,7 +78,8 @@ import Testing
     @Test func `an index with a right checksum is not trusted with impossible sizes`() throws {
         let (whole, copies) = try DetailsFolder.disk(with: 1...2)
         for size in [0, 40, copies[1].size + 1, .max] {
-            let (disk, wrong) = (whole.copy(), DetailsCopy(key: 2, file: 1, offset: copies[1].offset, size: size))
+            let disk = whole.copy()
+            let wrong = DetailsCopy(key: 2, file: 1, offset: copies[1].offset, size: size)
             try disk.overwrite(name, at: copies[1].end, DetailsLayout(cluster: tag).index(of: [copies[0], wrong]))
             let folder = try DetailsFolder(on: disk)
             #expect(folder.copies == copies && folder.files[0].isHeaderOrIndexDamaged, "\(size) bytes")
@@ -112,11 +114,13 @@ import Testing
 
     @Test func `an unreadable page costs only its own records`() throws {
         let (whole, copies) = try DetailsFolder.disk(with: 1...20, bytes: 1000)
-        let (disk, size) = (WatchedDisk(whole), UInt64(try #require(whole.contents(name)).count))
+        let disk = WatchedDisk(whole)
+        let size = UInt64(try #require(whole.contents(name)).count)
         for start in stride(from: 0, to: size, by: 4096) {
             disk.unreadable = start..<start + 4096
             let others = copies.filter { !disk.unreadable.overlaps(UInt64($0.offset)..<$0.end) }
-            let (folder, file) = (try DetailsFolder(on: disk), try checked(disk))
+            let folder = try DetailsFolder(on: disk)
+            let file = try checked(disk)
             #expect(folder.readable(folder.copies, bytes: 1000) == others.map(\.key), "page at \(start)")
             #expect(file.copies == others && file.isDamaged && file.readError == "a bad sector", "page at \(start)")
         }

@@ -11,7 +11,8 @@ import Testing
 
         let disk = SimulatedDisk()
         /// The files that must survive a crash now, and those that may.
-        var (certain, possible): (Set<UInt32>, Set<UInt32>) = ([], [])
+        var certain: Set<UInt32> = []
+        var possible: Set<UInt32> = []
 
         /// Returns false if the run ends before that call.
         mutating func losePower(at call: Int) throws -> Bool {
@@ -59,13 +60,16 @@ import Testing
     }
 
     @Test func `every state that a power loss can leave has the closed files, whole, and no removed one`() throws {
-        var (call, states, random) = (1, 0, SeededRandom(1))
+        var call = 1
+        var states = 0
+        var random = SeededRandom(1)
         while true {
             var run = Run()
             let isCut = try run.losePower(at: call)
             let visited = try run.disk.visitCrashStates(atMost: 1000, &random) { try run.check($0, "call \(call), state \($1)") }
             try #require(visited.isExhaustive)
-            (call, states) = (call + 1, states + visited.states)
+            call = call + 1
+            states = states + visited.states
             guard isCut else { return #expect(call > 40 && states > 200 && run.certain == [3, 5]) }
         }
     }
@@ -78,7 +82,8 @@ import Testing
             run.disk.kill()
             let found = try DetailsFolder(on: run.disk).files
             _ = try run.disk.visitCrashStates(atMost: 100, &random) { disk, state in
-                let (names, files) = (try disk.list(), try DetailsFolder(on: disk).files)
+                let names = try disk.list()
+                let files = try DetailsFolder(on: disk).files
                 #expect(names.count == found.count && files == found, "call \(call), state \(state)")
             }
         }
@@ -150,7 +155,8 @@ import Testing
             var delays = 0
             func repeated<Value>(_ call: () throws -> Value) throws -> Value {
                 do { return try call() } catch let error as EventLogError where error.code == .transient {
-                    (disk.asksUntilScarce, delays) = (nil, delays + 1)
+                    disk.asksUntilScarce = nil
+                    delays = delays + 1
                     return try call()
                 }
             }

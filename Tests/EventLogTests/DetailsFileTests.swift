@@ -7,7 +7,8 @@ import Testing
 @Suite struct DetailsFileTests {
     /// The bytes are described in `Docs/Formats/Details.md`.
     @Test func `a file is as the page of formats says`() throws {
-        let (disk, text) = (SimulatedDisk(), "\"" + String(repeating: "a", count: 62) + "\"")
+        let disk = SimulatedDisk()
+        let text = "\"" + String(repeating: "a", count: 62) + "\""
         let store = try DetailsStore(on: disk, cluster: 0x0102_0304_0506_0708) { _ in }
         let records = [DetailsRecord(key: 300, details: Array("[1,2]".utf8)), DetailsRecord(key: 7, details: Array(text.utf8))]
         let copies = try store.append(records)
@@ -50,7 +51,8 @@ import Testing
 
     @Test func `a reader finds a file that is renamed while it looks for it`() throws {
         let disk = SimulatedDisk()
-        let (folder, watched) = (try DetailsFolder(on: disk), WatchedDisk(disk))
+        let folder = try DetailsFolder(on: disk)
+        let watched = WatchedDisk(disk)
         let copies = try folder.append(1...1)
         watched.afterOpening = { _ = try? folder.store.close() }
         #expect(try DetailsReader(on: watched, cluster: tag).record(copies[0]) == DetailsFolder.record(1))
@@ -119,14 +121,16 @@ import Testing
 
     @Test func `a read fails unless the copy has what the reference names`() throws {
         let (disk, copies) = try DetailsFolder.disk(with: 1...2)
-        let (reader, right) = (DetailsReader(on: disk, cluster: tag), DetailsFolder.record(1).reference)
+        let reader = DetailsReader(on: disk, cluster: tag)
+        let right = DetailsFolder.record(1).reference
         let references = [
             DetailsReference(key: 2, length: right.length, checksum: right.checksum),
             DetailsReference(key: 1, length: right.length + 1, checksum: right.checksum),
             DetailsReference(key: 1, length: right.length, checksum: right.checksum ^ 1),
         ]
         for reference in references { #expect(code { _ = try reader.details(reference, from: copies[0]) } == .damaged) }
-        let (first, second) = (copies[0], copies[1])
+        let first = copies[0]
+        let second = copies[1]
         let wrong = [(second.offset, second.size), (first.offset, first.size + 1), (24, 0), (24, .max), (.max, first.size)]
         for (offset, size) in wrong {
             #expect(code { _ = try reader.record(DetailsCopy(key: 1, file: 1, offset: offset, size: size)) } == .damaged)
@@ -144,7 +148,8 @@ import Testing
 
     @Test func `a reader keeps only a few files open, and lets go of a removed one`() throws {
         let disk = SimulatedDisk()
-        let (folder, watched) = (try DetailsFolder(on: disk, maxFileBytes: 1), WatchedDisk(disk))
+        let folder = try DetailsFolder(on: disk, maxFileBytes: 1)
+        let watched = WatchedDisk(disk)
         let copies = try folder.append(1...10)
         var reader: DetailsReader? = DetailsReader(on: watched, cluster: tag, maxOpenFiles: 3)
         for copy in copies + copies.reversed() { #expect(try reader?.record(copy) == DetailsFolder.record(copy.key)) }

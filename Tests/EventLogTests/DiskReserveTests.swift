@@ -24,7 +24,8 @@ import Testing
     /// Returns how much the use could write to a new file.
     private func fill(_ use: DiskBudget.Use) throws -> UInt64 {
         let share = DiskShare(of: disk, log.reserve, for: use)
-        let (file, piece) = (try share.open("\(use)", create: true), [UInt8](repeating: 1, count: 1024))
+        let file = try share.open("\(use)", create: true)
+        let piece = [UInt8](repeating: 1, count: 1024)
         while (try? piece.withUnsafeBytes { try share.write(file, at: try share.size(file), $0) }) != nil {}
         return try share.size(file)
     }
@@ -48,13 +49,14 @@ import Testing
         #expect(!log.wantsSpare() && log.headroom == .reserve)
         #expect(try fill(.ordinary) == 0)
         disk.capacity += 20 * Self.segment
-        #expect(!log.wantsSpare() && log.headroom == .ample && disk.heldSpace() >= log.reserve.budget.reserveBytes)
+        #expect(!log.wantsSpare() && log.headroom == .ample && disk.reservedSpace() >= log.reserve.budget.reserveBytes)
     }
 
     @Test func `a reset passes the entries that wait for a segment`() throws {
         disk.capacity = disk.usedSpace
         _ = log.wantsSpare()
-        var (waiting, random) = ([LogWrite](), SeededRandom(1))
+        var waiting = [LogWrite]()
+        var random = SeededRandom(1)
         for _ in 0..<8 {
             waiting.append(write([entry(after: waiting.last?.entries[0].summary ?? .beforeFirst, payload: random.bytes(40_000))]))
         }

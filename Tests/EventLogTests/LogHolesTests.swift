@@ -6,7 +6,8 @@ import Testing
 @Suite struct LogHolesTests {
     @Test func `a corrupt block is found by its digest, and at its latest location`() {
         let block = MissingBlock(index: 3, digest: Digest(high: 1, low: 1))
-        let (old, new) = (BlockLocation(segment: 1, offset: 0, length: 9), BlockLocation(segment: 2, offset: 0, length: 9))
+        let old = BlockLocation(segment: 1, offset: 0, length: 9)
+        let new = BlockLocation(segment: 2, offset: 0, length: 9)
         var scan = LogScan()
         scan.corrupt[block.digest] = old
         var holes = LogHoles(scan)

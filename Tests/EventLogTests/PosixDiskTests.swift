@@ -21,7 +21,8 @@ import Testing
 
     @Test func `pages that bypass the cache can be mixed with other reads and writes, and need not be aligned`() throws {
         try Self.withFolder { path in
-            let (disk, reader) = (try PosixDisk(path: path, access: .owner), try PosixDisk(path: path, access: .reader))
+            let disk = try PosixDisk(path: path, access: .owner)
+            let reader = try PosixDisk(path: path, access: .reader)
             let files = [try disk.open("a", create: true), try disk.open("b", create: true)]
             let other = try reader.open("a", create: false)
             let pages = UnsafeMutableRawBufferPointer.allocate(byteCount: 8192, alignment: 4096)
@@ -46,7 +47,8 @@ import Testing
         try Self.withFolder { path in
             let folder = try DetailsFolder(on: PosixDisk(path: path, access: .owner), maxFileBytes: 10_000)
             let disk = try PosixDisk(path: path, access: .reader)
-            let (reader, copies) = (DetailsReader(on: disk, cluster: tag), try folder.append(1...8, bytes: 3000))
+            let reader = DetailsReader(on: disk, cluster: tag)
+            let copies = try folder.append(1...8, bytes: 3000)
             #expect(try copies.map(reader.record) == (1...8).map { DetailsFolder.record($0, bytes: 3000) })
             try folder.store.close()
             let files = try DetailsFile.numbers(on: disk).map { try DetailsFile($0, on: disk, cluster: tag, reading: .records) }

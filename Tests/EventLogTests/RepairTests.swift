@@ -62,7 +62,9 @@ import Testing
     }
 
     @Test func `power loss at every call of a repair leaves the hole or closes it`() throws {
-        var (call, closed, open) = (1, 0, 0)
+        var call = 1
+        var closed = 0
+        var open = 0
         var random = SeededRandom(11)
         while true {
             let (disk, entries) = try Self.holed()
@@ -105,7 +107,8 @@ import Testing
     }
 
     @Test func `a hole behind the snapshots is released although its segment is not full`() throws {
-        let (disk, options) = (SimulatedDisk(), EventLogOptions(segmentBytes: 64 << 10))
+        let disk = SimulatedDisk()
+        let options = EventLogOptions(segmentBytes: 64 << 10)
         let entries = chain(7, bytes: 300)
         let first = try open(disk, options: options).0
         for range in [0..<3, 3..<6] { try first.append([write(Array(entries[range]))]) }
@@ -200,7 +203,9 @@ import Testing
         let offset = UInt64(8192 + 56 * 2 + entries[3].block.count + 20)
         disk.flipBit(0, ofByte: offset, in: "segment-00000001")
         disk.flipBit(0, ofByte: 4096 + 20, in: "patch-00000001")
-        var (lost, blocks, steps): ([MissingBlock], Int, Int) = ([], 0, 0)
+        var lost: [MissingBlock] = []
+        var blocks: Int = 0
+        var steps: Int = 0
         var isDone = false
         while !isDone, steps < 100 {
             let report = try log.scrub(maxBytes: 200)

@@ -165,7 +165,8 @@ import Testing
         let file = try #require(disk.contents(FileNames.snapshot(last.index)))
         let table = hex(try store(disk).open(last.index).contents.encoded())
         #expect(table == Golden.snapshotTable)
-        let (body, end) = (file[..<257], hex(file[257...]))
+        let body = file[..<257]
+        let end = hex(file[257...])
         #expect(body.elementsEqual((0...UInt8.max).map { $0 } + [7]) && end.hasPrefix(table))
         #expect(end.dropFirst(table.count) == Golden.snapshotEnd)
         #expect("\(snapshot.digest)" == Golden.snapshotDigest)

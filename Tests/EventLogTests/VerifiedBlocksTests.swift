@@ -10,7 +10,8 @@ import Testing
 
     /// Entries of these sizes that can't be compressed; 0 stands for a snapshot mark.
     private func entries(_ sizes: [Int], after start: EntrySummary = .beforeFirst, term: Term = 1) -> [Entry] {
-        var (last, random) = (start, SplitMix64(seed: term))
+        var last = start
+        var random = SplitMix64(seed: term)
         return sizes.map { size in
             let draft = EntryDraft(
                 kind: size == 0 ? .snapshotMark : .commands, term: term, index: last.index + 1, time: 1,
@@ -29,7 +30,8 @@ import Testing
         first.close()
         let verified = VerifiedBlocks(limit: limit)
         let (log, _) = try EventLog.open(on: disk, identity: me, options: Self.options, keeping: verified)
-        var (all, fromDisk) = ([Entry](), [LogIndex]())
+        var all = [Entry]()
+        var fromDisk = [LogIndex]()
         while all.count < log.lastIndex {
             let reads = disk.counters.reads
             let next = try verified.read(from: LogIndex(all.count + 1), through: log.lastIndex, maxBytes: .max, of: log)

@@ -4,7 +4,9 @@ import EventLog
 /// A simulated disk that counts descriptors and the bytes read, and has faults that the plain one lacks.
 final class WatchedDisk: Disk {
     let disk: SimulatedDisk
-    private(set) var (openFiles, mostOpenFiles, bytesRead) = (0, 0, 0)
+    private(set) var openFiles = 0
+    private(set) var mostOpenFiles = 0
+    private(set) var bytesRead = 0
     /// A read fails if it touches these bytes of any file.
     var unreadable: Range<UInt64> = 0..<0
     /// Called after each attempt to open a file.

@@ -21,7 +21,8 @@ import Testing
     /// Each checksum is the seed of the next length, so one value stands for all before it. They are from xxHash 0.8.4.
     @Test(arguments: 0..<8) func `it agrees with xxHash for every length of the tail, at every alignment`(shift: Int) {
         let bytes = [UInt8](repeating: 0xff, count: shift) + input(160)
-        var (sum, sums) = (UInt64.max, [UInt64]())
+        var sum = UInt64.max
+        var sums = [UInt64]()
         for count in 0..<160 {
             sum = bytes[shift..<shift + count].withUnsafeBytes { XXH64.checksum($0, seed: sum) }
             if count % 32 == 31 { sums.append(sum) }

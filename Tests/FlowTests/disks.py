@@ -110,6 +110,8 @@ class SmallDisks(Flowing):
 
     def description(self) -> str:
         parts = [self.table(), "".join(self.run(["check", name]).stdout for name in CHECKS)]
+        for job in self.run(["list", "--limit", "3", "-o", "id"]).stdout.split():
+            parts += [self.run([command, job, "-o", "table"]).stdout for command in ("explain", "history")]
         for node in self.nodes:
             files = ", ".join(f"{name} {size >> 10}" for name, size in self.files(node).items())
             parts.append(f"node {node} has {self.free(node) >> 10} KiB free, and these files in KiB: {files}")

@@ -152,11 +152,10 @@ SITUATIONS = [
     ("restore", failed, False, ""),
     ("restore", key_taken, True, "key is now used"),
     ("restore", refunded, True, "may have undone its steps"),
-    ("restore", child_of_refunded, False, "was compensated"),
     ("restore", caller_of_refunded, False, "will repeat the work of its child"),
     ("restore", far_caller_of_refunded, False, "will repeat the work of its descendant"),
     ("restore", timed_out, False, "keeps its timeout"),
-    ("restore --with-dependants", child_of_refunded, False, "was compensated"),
+    ("restore --with-dependants", caller_of_refunded, False, "will repeat the work of its child"),
     ("restore --keep-steps", refunded, False, "has yet to run"),
     ("restore --afresh", key_taken, True, "key is now used"),
     ("restore --afresh", timed_out, False, ""),
@@ -206,14 +205,16 @@ def test_one_job_and_all_that_match_are_treated_alike(
     assert fate(many, among) == fate(one, alone)
 
 
-def test_a_retry_warns_before_it_ships_a_refunded_order(scenes: Callable[[str], Scene]) -> None:
+def test_a_retry_does_not_ship_a_refunded_order(scenes: Callable[[str], Scene]) -> None:
     scene = scenes("")
     ship = child_of_refunded(scene)
     order = scene.read(ship)["called_by"]["uuid"]
     for way in (["--dry-run"], ["--yes", "--wait"]):
         errors = scene.errors("bulk", "retry", "--all", *way)
-        assert f"job {ship}: its caller {order} was compensated" in errors and "skipping 1 job" in errors
-    assert [scene.read(job)["state"] for job in (order, ship)] == ["TRASHED", "UNCLAIMED"]
+        assert f"the caller of job {ship} has ended or was compensated" in errors and "skipping 2 jobs" in errors
+    assert [scene.read(job)["state"] for job in (order, ship)] == ["TRASHED", "TRASHED"]
+    assert f"its caller {order} was compensated" in scene.errors("restore", ship)
+    assert scene.read(ship)["state"] == "UNCLAIMED"
 
 
 @pytest.mark.parametrize("situation", [caller_of_refunded, far_caller_of_refunded])
@@ -264,13 +265,13 @@ def test_http_and_python_give_the_warnings_and_refusals(scenes: Callable[[str], 
     failed(scene)
     plain = scene.node.call("bulk", {"action": "retry", "filter": "", "dry_run": True}, scene.board)
     assert not {"warnings", "refusals"} & plain.keys()
-    ship = child_of_refunded(scene)
-    order = scene.read(ship)["called_by"]["uuid"]
+    caller = caller_of_refunded(scene)
+    order = refunded(scene)
     with Client(scene.node.url(1), board=scene.board) as client:
         for answer in (client.preview_bulk("retry", ""), client.start_bulk("retry", "")):
             found = [(notice.uuid, notice.kind) for notice in answer.warnings + answer.refusals]
-            assert found == [(ship, "compensated"), (order, "invalid_argument")]
-    assert f"job {ship}: its caller {order} was compensated" in caplog.text and f"job {order} is skipped" in caplog.text
+            assert (found[0], found[-1]) == ((caller, "compensated"), (order, "invalid_argument"))
+    assert f"job {caller}: it will repeat the work" in caplog.text and f"job {order} is skipped" in caplog.text
 
 
 def test_python_counts_the_notices_of_later_parts() -> None:

@@ -11,7 +11,8 @@ from Harness.backups import Board
 from jobboard import NewJob
 from jobboard._nodes import TIMEOUT, wait_for
 
-SECTION = (Path(__file__).parents[2] / "Docs/JobRules.md").read_text().split("### Erasing every copy")[1].split("\n## ")[0]
+ROOT = Path(__file__).parents[2]
+SECTION = (ROOT / "Docs/JobRules.md").read_text().split("### Erasing every copy")[1].split("\n## ")[0]
 FIND, ERASE = re.findall(r"(?s)```sh\n(.*?)```", SECTION)
 
 
@@ -88,7 +89,7 @@ def test_the_recipe_erases_every_copy_and_no_job_of_another_customer() -> None:
         boards = [app.client.using(board=name) for name in ("shop", "mail")]
 
         def type_in(commands: str) -> None:
-            variables = {"PATH": f"{Path(node.program).parent}:{os.environ['PATH']}"}
+            variables = {"PATH": f"{Path(node.program).parent}:{ROOT / 'Examples/Shell'}:{os.environ['PATH']}"}
             node.succeed("-ec", f"cd {node.folder}\n{commands}", program="sh", variables=variables)
 
         def stored() -> set[str]:

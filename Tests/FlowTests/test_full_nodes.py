@@ -16,9 +16,9 @@ MIB = 1 << 20
 BACKLOG, RESULTS = Jobs("default", 50_000, 1000), Jobs("default", 100_000, 1000, "result")
 
 
-def fill(cluster, jobs, at_once=20):
+def fill(cluster, jobs, at_once=20, first=0):
     """Posts until that is refused, and returns the number of jobs."""
-    for count in itertools.count(0, at_once):
+    for count in itertools.count(first, at_once):
         new = [{"uuid": job_id(n), "name": "job", "details": jobs.details(n)} for n in range(count, count + at_once)]
 
         def answer(new=new):
@@ -78,7 +78,14 @@ def test_with_one_node_down_and_another_short_of_disk_posts_are_refused_and_work
         transfer(cluster.start(), 1)
         cluster.kill(3)
         with disk_fault(cluster, "free", [2], MIB):
-            count = fill(cluster, Jobs("default", 50_000, 49_000), at_once=2)
-            assert "disk: posts are refused; on node 2" in cluster.run(["status", "-o", "table"]).stdout
+            count = 0
+
+            def is_full():
+                """A snapshot may still free some of the log after the first refusal."""
+                nonlocal count
+                count = fill(cluster, Jobs("default", 50_000, 49_000), at_once=2, first=count)
+                return "disk: posts are refused; on node 2" in cluster.run(["status", "-o", "table"]).stdout
+
+            wait_for(is_full, "the status to show the refusal")
             drain(cluster, count, lambda number: number)
         wait_for(lambda: cluster.request(1, "/v1/boards/default/jobs", {"name": "later"})[0] == 201, "posts to resume")

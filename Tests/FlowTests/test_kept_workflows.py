@@ -142,24 +142,135 @@ def test_an_interrupted_copy_is_finished_by_the_next(pair: tuple[Flowing, Flowin
     copier = {"who": "jobboard copy"}
     new.call("jobs", {"uuid": parent, "name": "order", "on_trash": {"name": "refund"}}, "resumed")
     new.call(f"jobs/{parent}/claim", copier | {"lease_ms": 3_600_000}, "resumed")
-    new.call(f"jobs/{parent}/record", copier | {"steps": [{"name": "charge", "value": 7}]}, "resumed")
-    new.call(f"jobs/{parent}/signal", {"name": "first", "value": ["first"]}, "resumed")
+    declined = {"name": "declined", "kind": "error", "value": {"type": "E", "message": "no"}}
+    steps = [{"name": "charge", "value": 7}, declined, {"name": "first", "kind": "signal"}]
+    new.call(f"jobs/{parent}/record", copier | {"steps": steps}, "resumed")
     new.succeed("board", "copy", "--from-nodes", old.addresses, "--board", "resumed", "--yes")
     assert essence(new, "resumed") == essence(old, "resumed")
 
 
-def test_plain_steps_are_dropped_with_a_note_where_others_are_refused(pair: tuple[Flowing, Flowing]) -> None:
+def copying(old: Flowing, board: str, way: str = "copy") -> tuple[list[str], str]:
+    """A command that copies the board, and its input."""
+    if way == "copy":
+        return ["board", "copy", "--from-nodes", old.addresses, "--board", board, "--yes"], ""
+    listing = old.succeed("list", "--state", "unclaimed,claimed,trashed", "--with-steps", "--board", board)
+    return ["post", "--from", "-"], listing.stdout
+
+
+def copy_board(old: Flowing, new: Flowing, board: str, *options: str, way: str = "copy", refusal: str = "") -> None:
+    command, listing = copying(old, board, way)
+    done = new.run([*command, *options], stdin=listing)
+    assert done.returncode == (4 if refusal else 0) and refusal in done.stderr, done.stderr
+    assert not refusal or new.ask("list", "--state", "unclaimed,claimed,trashed,complete", "--board", board) == []
+
+
+@pytest.mark.parametrize("way", ["copy", "listing"])
+def test_a_paused_board_gets_all_steps_or_no_job(pair: tuple[Flowing, Flowing], way: str) -> None:
     old, new = pair
-    plain, waiting = (old.call("jobs", {"name": name}, "busy")["uuid"] for name in ("plain", "waiting"))
-    run(old, plain, [{"name": "charge", "value": 7}], board="busy")
-    run(old, waiting, [{"name": "go", "kind": "signal"}], "go", board="busy")
-    run(new, new.call("jobs", {"name": "other"}, "busy")["uuid"], [{"name": "a"}], board="busy")
-    copy = ["board", "copy", "--from-nodes", old.addresses, "--board", "busy", "--yes"]
-    new.refuse(4, "stop the workers", *copy)
-    notes = new.succeed(*copy, "name=plain").stderr
-    assert "1 job copied without the checkpoint" in notes and "1 job copied without the results of steps" in notes
-    assert not {"steps", "checkpoint"} & new.call(f"jobs/{plain}", board="busy").keys()
-    assert new.ask(*copy, "name=plain")[0]["present"] == 1
+    board = f"paused-{way}"
+    plain, begun = (old.call("jobs", {"name": name}, board)["uuid"] for name in ("plain", "begun"))
+    run(old, plain, [{"name": "charge", "value": 7}], board=board)
+    old.call(f"jobs/{begun}/claim", WHO | {"lease_ms": 3_600_000}, board)
+    old.call(f"jobs/{begun}/extend", WHO | {"checkpoint": {"row": 9}}, board)
+    for flow, refusal in (("--out", "resume the claims"), ("--in", "resume the posts")):
+        new.succeed("board", "pause", flow, "--board", board)
+        copy_board(old, new, board, way=way, refusal=refusal)
+        new.succeed("board", "resume", flow, "--board", board)
+    for _ in range(2):
+        copy_board(old, new, board, way=way)
+    assert [step["value"] for step in new.call(f"jobs/{plain}", board=board)["steps"]] == [7]
+    assert new.call(f"jobs/{begun}", board=board)["checkpoint"] == {"row": 9}
+
+
+def test_a_copy_has_the_parents_that_have_finished(pair: tuple[Flowing, Flowing]) -> None:
+    old, new = pair
+
+    def post(name: str, **fields: Any) -> str:
+        return str(old.call("jobs", {"name": name, **fields}, "fan")["uuid"])
+
+    def parents(cluster: Flowing) -> list[Any]:
+        found = [cluster.ask("parents", job, "--board", "fan") for job in (ready, waiting, pair_sum, follow_up, tidy)]
+        return [[(parent["uuid"], parent["state"], parent["result"]) for parent in each] for each in found]
+
+    finish(old, post("part", group="g"), 1, "fan")
+    ready = post("sum", after_group="g")
+    parts = [post("part", group="g") for _ in range(2)]
+    waiting = post("sum", after_group="g")
+    parts.append(post("part", group="g"))
+    pair_sum, broken, poster = post("sum", after=parts[:2]), post("broken"), post("poster")
+    tidy = post("tidy", after=[broken], after_failed="run")
+    old.call(f"jobs/{broken}/trash", WHO, "fan")
+    for part in (parts[0], parts[2]):
+        finish(old, part, 100, "fan")
+    run(old, poster, [{"name": "a"}], board="fan")
+    (follow_up,) = old.call(f"jobs/{poster}/consume", WHO | {"result": 5, "post": [{"name": "next"}]}, "fan")["follow_ups"]
+    run(old, ready, [{"name": "add", "value": 1}], board="fan")
+
+    copy_board(old, new, "fan", way="listing", refusal="same parents")
+    copy_board(old, new, "fan", "name=sum", refusal="same parents")
+    for _ in range(2):
+        copy_board(old, new, "fan")
+    assert parents(new) == parents(old)
+    finish(new, parts[1], 100, "fan")
+    assert sum(parent["result"] for parent in new.ask("parents", waiting, "--board", "fan")) == 300
+    assert {job["uuid"] for job in new.ask("list", "--board", "fan")} == {ready, waiting, pair_sum, follow_up, tidy}
+
+
+def test_a_listing_of_a_fan_in_must_show_that_no_part_has_finished(pair: tuple[Flowing, Flowing]) -> None:
+    old, new = pair
+    for board in ("whole-fan", "half-fan"):
+        first, *_ = (old.call("jobs", {"name": "part", "group": "g"}, board)["uuid"] for _ in range(2))
+        old.call("jobs", {"name": "sum", "after_group": "g"}, board)
+    finish(old, first, 100, "half-fan")
+    assert "--with-steps" in new.run(["post", "--from", "-"], stdin=old.succeed("list", "--board", "whole-fan").stdout).stderr
+    copy_board(old, new, "whole-fan", way="listing")
+    copy_board(old, new, "half-fan", way="listing", refusal="same parents")
+    copy_board(old, new, "half-fan", "--drop-lost-parents", way="listing")
+
+
+def test_a_variable_does_not_merge_the_boards_of_a_listing(pair: tuple[Flowing, Flowing]) -> None:
+    old, new = pair
+    for board in ("east", "west"):
+        old.call("jobs", {"name": "a"}, board)
+    listing = "".join(old.succeed("list", "--board", board).stdout for board in ("east", "west"))
+    done = new.run(["post", "--from", "-"], stdin=listing, variables={"JOBBOARD_BOARD": "merged"})
+    assert done.returncode == 2 and "JOBBOARD_BOARD" in done.stderr and new.ask("list", "--board", "merged") == []
+
+
+def test_a_listing_runs_no_job_that_was_cancelled_or_may_have_run(pair: tuple[Flowing, Flowing]) -> None:
+    old, new = pair
+    cancelled, once, running = (old.call("jobs", {"name": name}, "states")["uuid"] for name in "abc")
+    old.succeed("cancel", cancelled, "--board", "states")
+    for job in (once, running):
+        fence = old.call(f"jobs/{job}/claim", WHO | {"lease_ms": 3_600_000}, "states")["fence"]
+        old.call(f"jobs/{job}/extend", WHO | {"fence": fence, "at_most_once": job == once}, "states")
+    listing = old.succeed("list", "--state", "claimed,trashed", "--board", "states").stdout
+    new.succeed("post", "--from", "-", stdin=listing)
+    copies = [new.call(f"jobs/{job}", board="states") for job in (cancelled, once, running)]
+    assert [(job["state"], job["last_failure"]) for job in copies] == [
+        ("TRASHED", "cancelled"),
+        ("TRASHED", "outcome unknown: copied while it ran"),
+        ("UNCLAIMED", None),
+    ]
+    assert new.ask("restore", once, "--board", "states", "--yes")[0]["not_before"] is None
+
+
+def test_a_copy_lists_its_steps_as_the_original_does(pair: tuple[Flowing, Flowing]) -> None:
+    old, new = pair
+    job = old.call("jobs", {"name": "order"}, "marked")["uuid"]
+    steps: list[dict[str, Any]] = [
+        {"name": "ship", "kind": "child", "job": {"name": "ship"}, "digest": "00000000000000ab"},
+        {"name": "$retry#parts:#calls:00000000000000ab", "value": {"00000000000000ab": "0a1b2c3d"}},
+        {"name": "vote", "kind": "signal"},
+        {"name": "$retry#parts:#empty:parts", "value": True},
+    ]
+    run(old, job, steps, board="marked")
+    old.call(f"jobs/{job}/signal", {"name": "vote", "value": 1}, "marked")
+    finish(old, old.call(f"jobs/{job}", board="marked")["steps"][0]["child"]["uuid"], 2, "marked")
+    copy_board(old, new, "marked")
+    keys = ("name", "state", "value", "order", "digest")
+    ours, theirs = ([[*map(step.get, keys)] for step in each.call(f"jobs/{job}", board="marked")["steps"]] for each in pair)
+    assert ours == theirs
 
 
 def test_a_posted_listing_keeps_steps_and_fires_no_hook(pair: tuple[Flowing, Flowing]) -> None:
@@ -174,7 +285,7 @@ def test_a_posted_listing_keeps_steps_and_fires_no_hook(pair: tuple[Flowing, Flo
     def posting(board: str, *options: str) -> list[str]:
         jobs = old.ask("list", "--state", "unclaimed,trashed", "--board", board, *options)
         (new.folder / "jobs.jsonl").write_text("\n".join(map(json.dumps, jobs)))
-        return ["post", "--from", "jobs.jsonl", "--keep-state"]
+        return ["post", "--from", "jobs.jsonl"]
 
     new.refuse(4, "--with-steps; nothing was posted", *posting("listed"))
     new.refuse(4, "board copy'; nothing was posted", *posting("related", "--with-steps"))

@@ -10,7 +10,7 @@ import pytest
 from archive_proof import pass_through
 from flow import Flowing
 from jobboard._nodes import wait_for
-from results_proof import job_id
+from results_proof import drain, job_id
 from test_finished_jobs import await_snapshots
 
 
@@ -21,7 +21,10 @@ def lose_a_range(cluster: Flowing) -> None:
     await_snapshots(cluster)
     cluster.stop(1)
     kept = {file: file.read_bytes() for file in (cluster.folder / "n1").glob("finished-*")}
-    pass_through(cluster.start(), range(1, 2))
+    # A uuid that a library seems to have made is not looked up.
+    again = {"uuid": job_id(1), "name": "square", "details": {"n": 1}}
+    assert cluster.start().request(1, "/v1/boards/default/jobs", again, {"User-Agent": "jobboard-python"})[0] == 201
+    drain(cluster, "default")
     await_snapshots(cluster)
     cluster.stop(1)
     for file in (cluster.folder / "n1").glob("finished-*"):

@@ -52,6 +52,24 @@ def test_a_refusal_holds_the_job(node: Board, mistake: str, is_first: bool) -> N
         node.succeed("wait", job)
 
 
+@pytest.mark.parametrize(
+    "mistake",
+    [
+        MAIL,
+        'jobboard step wait go --for ""',
+        'jobboard step wait go --job "$JOBBOARD_JOB" --for ""',
+        "jobboard step wiat go",
+        "jobboard step call-all parts --from missing.jsonl",
+    ],
+    ids=["post", "option", "named job", "command", "file"],
+)
+def test_a_script_without_set_e_ends_at_a_refused_command(node: Board, mistake: str) -> None:
+    job = post(node, "order", "--max-failures", 1)
+    with working(node, f"jobboard step run order -- true; {mistake}; touch paid"):
+        wait_for(lambda: "held" in (found := show(node, job)) or found["state"] in ("TRASHED", "COMPLETE"), "the run's end")
+    assert show(node, job)["state"] != "COMPLETE" and not (node.folder / "paid").exists()
+
+
 @pytest.mark.parametrize(("start", "is_signalled"), [(":", False), (":", True), ("jobboard step run a -- true", True)], ids="abc")
 def test_a_stop_consumes_no_job(node: Board, start: str, is_signalled: bool) -> None:
     job = post(node, "order", "--max-failures", 1)

@@ -94,7 +94,8 @@ def test_a_checkpoint_reaches_the_next_owner(node: Board) -> None:
 
     listing = node.succeed("list", "-o", "jsonl").stdout
     copied = node.succeed("post", "--from", "-", "--board", "copies", "-o", "jsonl", stdin=listing)
-    assert json.loads(copied.stdout)["max_run_ms"] == 3_600_000 and "1 job copied without the checkpoint" in copied.stderr
+    assert json.loads(copied.stdout)["max_run_ms"] == 3_600_000
+    assert node.ask("show", job, "--board", "copies")[0]["checkpoint"] == node.ask("show", job)[0]["checkpoint"]
 
     node.succeed("work", "--who", "w", "--until-idle", "200ms", "--", "sh", "-c", 'echo "$JOBBOARD_CHECKPOINT" > seen')
     assert json.loads((node.folder / "seen").read_text()) == {"row": 7}
@@ -107,7 +108,7 @@ def test_bulk_cancels_and_restores_a_workflow(node: Board) -> None:
     for undo in (("bulk", "restore"), ("bulk", "retry"), ("restore", "--where")):
         assert node.ask("bulk", "cancel-jobs", "name=root", "--yes", "--wait")[0]["changed"] == 1
         wait_for(lambda: show(node, child)["state"] == "TRASHED", "the dependant to follow")
-        node.succeed(*undo, "name=root", "--with-dependants", "--yes", "--wait")
+        node.succeed(*undo, "name=root failure~cancelled", "--with-dependants", "--yes", "--wait")
         wait_for(lambda: show(node, child)["state"] == "UNCLAIMED", "the dependant to return")
     node.refuse(2, "specify a filter", "bulk", "cancel-jobs", "", "--yes")
     node.refuse(2, "takes only", "bulk", "cancel-jobs", "state=complete", "--yes")

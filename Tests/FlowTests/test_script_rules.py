@@ -49,7 +49,8 @@ def test_a_script_sees_only_the_last_error_and_a_restore_never_ships_a_refunded_
     error = {"type": "CommandFailed", "message": "exit 4: no van", "details": {"exit_code": 4}}
     assert json.loads(text(node, "broken.refunds")) == error == steps(trashed)["ship"]["value"]
     assert trashed["last_failure"] == "step 'ship' failed: exit 4: no van" and steps(trashed)["refund"]["duration_ms"] > 0
-    header, ship, _ = table(node, "steps", broken).splitlines()
+    header, ship, attempt, _ = table(node, "steps", broken).splitlines()
+    assert attempt.split()[:2] == ["attempt", "1"] and attempt.endswith("CommandFailed: exit 4: no van")
     assert ship.split()[:3] == ["ship", "value", "failed"] and ship[:header.index("ATTEMPTS") + 8].endswith(" 2")
     assert "after 2 attempts" in table(node, "show", broken)
     for options in ([], ["--dry-run"]):
@@ -90,7 +91,8 @@ def test_one_restore_gives_a_rejected_step_all_its_attempts_again(node: Board) -
 def test_a_time_limit_stops_a_step_and_its_descendants(node: Board) -> None:
     script = """
         set -e
-        [ $JOBBOARD_NAME = deaf ] && exec jobboard step run a --max-run 1s --grace 0s -- env --ignore-signal=TERM sleep 1000
+        [ $JOBBOARD_NAME = deaf ] &&
+            exec jobboard step run a --attempts 2 --max-run 1s --grace 0s -- env --ignore-signal=TERM sleep 1000
         [ $JOBBOARD_NAME = idle ] && exec sleep 1000
         jobboard step run late -- sh -c 'trap "echo done; exit 0" TERM; sleep 1000 & wait'
         jobboard step run slow --attempts 1 -- sh -c 'sleep 1000; true'
@@ -99,7 +101,8 @@ def test_a_time_limit_stops_a_step_and_its_descendants(node: Board) -> None:
     with working(node, script, "--max-run", "5s"):
         trashed = steps(until(node, job, "state", "TRASHED"))
         assert until(node, idle, "state", "TRASHED")["last_failure"] == "ran longer than 5s"
-        assert "did not end" in until(node, post(node, "deaf"), "held")["held"]["reason"]
+        deaf = until(node, post(node, "deaf"), "state", "TRASHED")
+    assert list(steps(deaf)) == ["$attempt:a:1", "a"] and "outcome unknown" in deaf["last_failure"]
     assert (trashed["late"]["value"], trashed["slow"]["value"]["type"]) == ("done", "Timeout")
 
 
@@ -173,12 +176,12 @@ OLD = """
     jobboard step first reply signal:yes sleep:1d
 """
 MISFITS = {
-    "recorded as a step, but the script now has a call": ("run charge -- sh -c", "call charge charge #"),
-    "has called 2 children, but the script now has 3": ("""'{"name":"part"}""", """'{"name":"part"}\\n{"name":"part"}"""),
-    "recorded as a race, but the script now has a sleep": ("first vote sleep:0s signal:no", "sleep vote 0s"),
-    "race 'vote' was recorded with sleep, signal:no": ("vote sleep:0s", "vote signal:yes"),
-    "recorded for 'approval', but is now for 'ok'": ("wait approval", "wait approval --signal ok"),
-    "waits in step 'approval', but the script now waits in 'ok'": ("wait approval", "wait ok"),
+    "recorded as a step, but the code now has a call": ("run charge -- sh -c", "call charge charge #"),
+    "has called 2 children, but the code now calls 3": ("""'{"name":"part"}""", """'{"name":"part"}\\n{"name":"part"}"""),
+    "recorded as a race, but the code now has a single step": ("first vote sleep:0s signal:no", "sleep vote 0s"),
+    "'vote[0]' has won, but first no longer has such a wait": ("vote sleep:0s", "vote signal:yes"),
+    "the signal 'approval', but the code now waits for 'ok'": ("wait approval", "wait approval --signal ok"),
+    "waits in step 'approval', but the code now waits in 'ok'": ("wait approval", "wait ok"),
 }
 
 

@@ -61,7 +61,7 @@ def test_no_card_after_invoice(node: Board, way: str) -> None:
 @pytest.mark.parametrize("new", ["sleep nap 0s", "call label label", "first reply sleep:0s"], ids=["sleep", "call", "first"])
 def test_no_wait_before_a_step(node: Board, new: str) -> None:
     begun(node, "invoice")
-    assert "the job has gone on to 'invoice'" in check(node, f"jobboard step {new}").stdout
+    assert "the job has the later step 'invoice'" in check(node, f"jobboard step {new}").stdout
 
 
 @pytest.mark.long
@@ -76,7 +76,7 @@ def test_no_wait_before_a_step(node: Board, new: str) -> None:
 )
 def test_a_step_in_another_branch_does_not_hide_the_invoice(node: Board, script: str) -> None:
     begun(node, "invoice", "mail")
-    assert "gone on to 'invoice'" in check(node, script).stdout
+    assert "the later step 'invoice'" in check(node, script).stdout
 
 
 def test_a_job_with_steps_only_in_its_checkpoint_stays_recognizable(node: Board) -> None:
@@ -134,4 +134,4 @@ def test_waits_of_one_name_are_matched_by_their_signals_unless_that_leaves_a_dou
 
     assert finishes(node, waiting("a", "b"), "for each in b a; do jobboard step wait vote --signal $each; done >votes")
     assert [json.loads(line) for line in (node.folder / "votes").read_text().splitlines()] == [1, 0]
-    assert "several waits named 'vote'" in held(node, waiting("a", "a"), "jobboard step wait vote --signal a & wait")
+    assert "under the name 'vote'" in held(node, waiting("a", "a"), "jobboard step wait vote --signal a & wait")

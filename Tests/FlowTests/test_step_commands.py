@@ -73,7 +73,7 @@ def test_a_script_runs_each_step_once_and_waits_without_a_worker(node: Board) ->
     names = ["charge", "nap", "vote", "vote#2", "pack[0]", "pack[1]"]
     assert node.succeed("steps", job, "-o", "id").stdout.split() == names
     saved = json.loads((node.folder / "job.json").read_text())
-    assert saved["details"] == {"n": 7} and [step["name"] for step in saved["steps"]] == names
+    assert saved["details"] == {"n": 7} and [step["name"] for step in saved["steps"]][:-1] == names
     node.refuse(4, "complete", "signal", job, "vote")
 
 
@@ -158,11 +158,10 @@ def test_a_postponed_run_is_no_attempt(node: Board) -> None:
 def test_a_step_beside_a_wait_is_recorded_and_a_wait_inside_a_step_is_refused(node: Board) -> None:
     script = """
         [ "$JOBBOARD_NAME" = nested ] && exec jobboard step run outer -- jobboard step sleep nap 1h
-        jobboard step run charge -- sh -c 'touch begun; until [ -e waited ]; do sleep 0.05; done; jobboard step run in -- true' &
+        ended='until [ -e $JOBBOARD_RUN_FOLDER/closed ]; do sleep 0.05; done'
+        jobboard step run charge -- sh -c "touch begun; $ended; jobboard step run in -- true" &
         until [ -e begun ]; do sleep 0.05; done
         jobboard step wait approval
-        touch waited
-        wait
     """
     beside, nested = post(node, "beside"), post(node, "nested")
     with working(node, script):

@@ -22,7 +22,8 @@ def test_explain_names_the_failing_grandchild_until_it_records_a_step(node: Flow
     root = node.call("jobs", {"name": "order"})["uuid"]
     label = call(node, call(node, root, "ship"), "label")
     node.call(f"jobs/{label}/claim", WHO)
-    node.call(f"jobs/{label}/abandon", WHO | {"failure": "Traceback:\n  print()\nOutOfPaper: \x1b[31m\n", "delay_ms": 3_600_000})
+    failure = "Traceback (most recent call last):\n  print()\nOutOfPaper: \x1b[31m\n"
+    node.call(f"jobs/{label}/abandon", WHO | {"failure": failure, "delay_ms": 3_600_000})
     (line,) = (line for line in node.succeed("explain", root, "-o", "table").stdout.splitlines() if "descendant" in line)
     assert f"label {label} on default has failed once; next try" in line and "OutOfPaper" in line
     assert "\x1b" not in line and "Traceback" not in line

@@ -40,10 +40,12 @@ import WireFormat
     }
 
     @Test func `large details are restored, and refused if they are cut or changed at any byte`() throws {
-        let (file, disk) = (BackupMaker.withDetails, SimulatedDisk())
+        let file = BackupMaker.withDetails
+        let disk = SimulatedDisk()
         var replay = BackupReplay(settings: BackupMaker.settings, details: { disk })
         try replay.take(file)
-        let (backup, files) = (try replay.finish(), try DetailsService(on: disk, settings: BackupMaker.settings))
+        let backup = try replay.finish()
+        let files = try DetailsService(on: disk, settings: BackupMaker.settings)
         #expect(backup.header.format == 3 && backup.lackingDetails == 0)
         #expect(try backup.state.machine.detailsReferences.map { try files.read($0)?.last } == Array("12".utf8))
         for offset in BackupHeader.byteCount..<file.count {
@@ -94,7 +96,8 @@ import WireFormat
 
     @Test func `a folder's backup ends at its last entry, its commit, or a given entry`() throws {
         let disk = try BackupMaker.folder()
-        let (all, committed) = (try header(of: disk, .last), try header(of: disk, .commit))
+        let all = try header(of: disk, .last)
+        let committed = try header(of: disk, .commit)
         #expect([all.base.index, all.commit, all.last.index, committed.last.index] == [2, 3, 4, 3] && all.isFromFolder)
         #expect(try header(of: disk, .entry(committed.last)).last == committed.last)
         let other = EntrySummary(kind: .tick, term: 4, index: 3, time: 1002, nextCommand: 4, digest: .zero, byteCount: 112)
@@ -166,7 +169,8 @@ import WireFormat
     }
 
     @Test func `a restored folder keeps its generation when its superblock is lost`() throws {
-        let (cluster, disk) = (try cluster(), SimulatedDisk())
+        let cluster = try cluster()
+        let disk = SimulatedDisk()
         try write(cluster, on: disk)
         try disk.remove("superblock")
         #expect(try start(on: disk) == Fingerprint.of(cluster.state.machine))

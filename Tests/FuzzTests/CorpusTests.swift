@@ -69,12 +69,17 @@ import WireFormat
 
     /// These are golden bytes too.
     @Test func `the seeds of messages about the archive are what is written`() throws {
-        let (id, time, range) = (JobID(high: 1, low: 1), JobTimestamp(milliseconds: 5), SearchRange(1..<20))
+        let id = JobID(high: 1, low: 1)
+        let time = JobTimestamp(milliseconds: 5)
+        let range = SearchRange(1..<20)
         let job = Job(
             id: id, board: "b", name: "n", details: [], priority: .normal, createdOn: time, position: 1, lastModified: time)
-        var (mark, report) = (FinishedJob(job, consumed: 5).outline, ArchiveReport())
+        var mark = FinishedJob(job, consumed: 5).outline
+        var report = ArchiveReport()
         mark.fate = .purged
-        (report.position, report[.finished].held, report[.finished].end) = (19, RangeSet(3..<20), 20)
+        report.position = 19
+        report[.finished].readable = RangeSet(3..<20)
+        report[.finished].end = 20
         let event = JobEvent(position: 5, kind: .consumed, time: time, board: "b", job: id, name: "n")
         report[.finished].synced = RangeSet(3..<10)
         let messages: [String: ArchiveMessage] = [
@@ -103,7 +108,7 @@ import WireFormat
     @Test func `the seeds of messages about details are what is written`() throws {
         let details = LargeDetails(key: 300, bytes: Array("[1,2,3]".utf8))
         let messages: [String: DetailsMessage] = [
-            "report": .report(DetailsCondition(isWhole: true, hasLosses: false, isNearlyFull: true)),
+            "report": .report(DetailsReport(isWhole: true, hasLosses: false, isNearlyFull: true)),
             "question": .question(7, [details.reference]), "answer": .answer(7, position: 400, [details]),
         ]
         for (name, message) in messages {
@@ -131,6 +136,7 @@ import WireFormat
             #expect(try Corpus.holds(SnapshotMaker.exchangeState, as: "exchange", of: target))
             #expect(try Corpus.holds(SnapshotMaker.workflowState, as: "workflows", of: target))
             #expect(try Corpus.holds(SnapshotMaker.raceState, as: "races", of: target))
+            #expect(try Corpus.holds(SnapshotMaker.conversationState, as: "conversations", of: target))
         }
     }
 
@@ -164,10 +170,20 @@ import WireFormat
         #expect(machine.idempotencyKeys[isAutomatic: true].count == 1 && machine.status(of: "b")?.settings.maxBytes == 1 << 20)
     }
 
+    @Test func `the seed of conversations has what they add`() throws {
+        var decoder = SnapshotDecoder(limits: BoardLimits(), rememberedEvents: 1)
+        try decoder.take(SnapshotMaker.conversationState)
+        let machine = try decoder.finish().machine
+        let page = try machine.output(OutputQuery(board: "b", job: SnapshotMaker.id(1)), at: machine.now)
+        let states = try (1...3).map { try machine.status(of: RequestKey(board: "b", id: "r\($0)"), at: machine.now).state }
+        #expect(page.entries.map(\.kind) == [.value, .value, .void, .dropped, .value, .value])
+        #expect(states == [.answered, .trashed, .pending] && machine.job(SnapshotMaker.id(1), on: "b")?.signals.count == 1)
+    }
+
     /// Otherwise the fuzzer would never get past the fingerprint.
     @Test(arguments: [
         SnapshotMaker.state, SnapshotMaker.flowState, SnapshotMaker.resultState, SnapshotMaker.exchangeState,
-        SnapshotMaker.workflowState, SnapshotMaker.raceState,
+        SnapshotMaker.workflowState, SnapshotMaker.raceState, SnapshotMaker.conversationState,
     ])
     func `a state's last record is corrected`(state: [UInt8]) {
         #expect(StateSealer.sealed(state.dropLast(8) + [UInt8](repeating: 0, count: 8)) == state)

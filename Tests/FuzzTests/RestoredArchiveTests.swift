@@ -9,7 +9,7 @@ import Testing
 @Suite struct RestoredArchiveTests {
     private func restore(on disk: SimulatedDisk = SimulatedDisk(), day: UInt64 = 0) throws -> RestoredArchive.Part? {
         var replay = BackupReplay(settings: BackupMaker.settings) { () throws(EventLogError) in
-            try RestoredArchive(on: disk, cluster: "new", options: JournalOptions(), finished: nil, now: day * 86_400_000)
+            try RestoredArchive(on: disk, cluster: "new", options: ArchiveOptions(), finished: nil, now: day * 86_400_000)
         }
         try replay.take(BackupMaker.withArchive)
         return try replay.finish().archive[.events]

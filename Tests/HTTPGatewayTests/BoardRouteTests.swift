@@ -115,7 +115,9 @@ import WireFormat
     @Test func `the last hour has a value for each name, and ends with what is new`() throws {
         let recent = RecentHour()
         var board = BoardsPage.Board(name: "a")
-        (board.unclaimed, board.ready, board.claimed) = (9, 3, 2)
+        board.unclaimed = 9
+        board.ready = 3
+        board.claimed = 2
         board.flow.suspended = 4
         recent.add([1, 2.5, 3, 4, 5], [board], 2500, nil)
         recent.add([nil, 0, 0, 0, 0], nil, nil, nil)

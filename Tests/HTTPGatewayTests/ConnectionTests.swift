@@ -72,7 +72,8 @@ import WireFormat
         try await TestGateway.with {
             $0.limits.requestTime = .seconds(2)
         } _: { gateway in
-            let (good, refused) = (try await HTTPConnection.open(gateway.port), try await HTTPConnection.open(gateway.port))
+            let good = try await HTTPConnection.open(gateway.port)
+            let refused = try await HTTPConnection.open(gateway.port)
             let headers = ["Content-Type": "application/json", "Transfer-Encoding": "chunked"]
             try await good.write(gateway.request("POST", "/v1/boards/b/jobs", headers: headers))
             try await refused.write(gateway.request("POST", "/nowhere", headers: headers))

@@ -83,7 +83,8 @@ import WireFormat
 
     @Test func `a bad operation refuses only itself, with the error of its single route`() async throws {
         try await TestGateway.with { gateway in
-            let (held, missing) = (Self.ids[0], Self.ids[1])
+            let held = Self.ids[0]
+            let missing = Self.ids[1]
             _ = try await gateway.post("/v1/boards/b/jobs", #"{"name":"a","uuid":"\#(held)"}"#)
             _ = try await gateway.post("/v1/boards/b/jobs/\(held)/claim", #"{"who":"w","lease_ms":600000}"#)
             let token = String(repeating: "1", count: 32)
@@ -203,7 +204,8 @@ import WireFormat
     @Test func `a refusal uses up the key only on request`() async throws {
         try await TestGateway.with { gateway in
             let claim = [#"{"action":"claim","uuid":"\#(Self.ids[0])","lease_ms":600000}"#]
-            let (kept, other) = ("auto-\(Self.ids[1])", "auto-\(Self.ids[2])")
+            let kept = "auto-\(Self.ids[1])"
+            let other = "auto-\(Self.ids[2])"
             let headers = ["Idempotency-Key": kept, "Jobboard-Keep-Refusals": "1"]
             let refused = try await gateway.send("POST", "/v1/exchange", body: Self.body(claim), headers: headers)
             #expect(refused.headers["idempotency-replayed"] == "true" && refused.text.contains("not_applied"))
@@ -243,7 +245,8 @@ import WireFormat
                 #expect(response.headers["preference-applied"] == (keys.contains("name") ? nil : "return=minimal"))
                 return keys
             }
-            let (jobs, new) = (Self.ids.map { #"{"name":"a","uuid":"\#($0)"}"# }, ["created_on", "position", "uuid"])
+            let jobs = Self.ids.map { #"{"name":"a","uuid":"\#($0)"}"# }
+            let new = ["created_on", "position", "uuid"]
             #expect(try await keys("jobs", jobs[0]) == new)
             #expect(try await keys("jobs", "[\(jobs[1]),\(jobs[2])]", #"wait=1, Return = "minimal"; a=b"#) == new)
             #expect(try await keys("jobs", jobs[3], "return=representation, return=minimal").contains("details"))

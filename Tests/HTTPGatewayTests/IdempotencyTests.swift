@@ -101,7 +101,9 @@ import Testing
 
     @Test func `every post route says whether it takes a key`() async throws {
         for route in RouteTable.all {
-            let without = ["claimFromBoards", "finishJobs", "openSession", "openExchangeSession", "logIn", "logOut"]
+            let without = [
+                "claimFromBoards", "finishJobs", "emitOutput", "openSession", "openExchangeSession", "logIn", "logOut",
+            ]
             let takes = route.method == .POST && !without.contains(route.operation)
             #expect(route.headers.contains { $0.name == "Idempotency-Key" } == takes, "\(route.operation)")
         }

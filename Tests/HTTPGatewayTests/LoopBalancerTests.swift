@@ -7,7 +7,8 @@ import Testing
 @Suite struct LoopBalancerTests {
     @Test func `a new connection goes to the first of the loops with the fewest`() async throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 3)
-        let (balancer, loops) = (LoopBalancer(group), Array(group.makeIterator()))
+        let balancer = LoopBalancer(group)
+        let loops = Array(group.makeIterator())
         func accept() -> Int? {
             let loop = group.next()
             balancer.count(1, on: loop)

@@ -38,7 +38,9 @@ import WireFormat
     @Test func `the busiest boards have rows of their own, and the others one together`() {
         let boards = (0..<300).map { number in
             var board = BoardsPage.Board(name: "b\(1000 + number)")
-            (board.unclaimed, board.ready, board.flow.suspended) = (UInt64(number), 1, 2)
+            board.unclaimed = UInt64(number)
+            board.ready = 1
+            board.flow.suspended = 2
             board.readySince = JobTimestamp(milliseconds: Int64(5000 - number))
             return board
         }
@@ -55,7 +57,9 @@ import WireFormat
     @Test func `a schedule shows its last outcome and its last success`() {
         let time = JobTimestamp(milliseconds: 7000)
         var status = ScheduleStatus(Schedule("s", .every(.seconds(1)), job: NewJob(name: "n")), revision: 1, due: time)
-        (status.lastOutcome, status.lastSuccess, status.missed) = (ScheduleOutcome(.failed, of: .random(), at: time), time, 3)
+        status.lastOutcome = ScheduleOutcome(.failed, of: .random(), at: time)
+        status.lastSuccess = time
+        status.missed = 3
         var text = MetricsText()
         ScheduleMetrics(rows: [(board: "b", status: status)]).add([], to: &text)
         for (name, value) in [("last_outcome", 2), ("last_success_timestamp_seconds", 7), ("missed_total", 3)] {

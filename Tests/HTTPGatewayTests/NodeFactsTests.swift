@@ -6,7 +6,8 @@ import WireFormat
 
 @Suite struct NodeFactsTests {
     @Test func `the age of stale reads grows while the node has no leader`() {
-        let (facts, start) = (NodeFacts(), ContinuousClock.now)
+        let facts = NodeFacts()
+        let start = ContinuousClock.now
         var leading = NodeStatus(cluster: "c", node: 1, role: .leader, term: 1)
         leading.leader = 1
         facts.update(leading, at: start)

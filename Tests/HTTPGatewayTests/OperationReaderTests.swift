@@ -40,7 +40,8 @@ struct OperationReaderTests {
 
     @Test(arguments: [false, true]) func `the readers agree on odd and on mutated operations`(mutates: Bool) {
         var samples = OperationSamples(random: SplitMix64(seed: 2), oddEvery: mutates ? 0 : 12)
-        var (read, refused) = (0, 0)
+        var read = 0
+        var refused = 0
         for _ in 0..<4000 {
             let operation = samples.operation()
             let text = mutates ? samples.mutated(operation) : Array(operation.utf8)
@@ -56,7 +57,8 @@ struct OperationReaderTests {
 
     @Test func `the readers agree on posts and on requests to finish jobs`() throws {
         var samples = OperationSamples(random: SplitMix64(seed: 3), oddEvery: 60)
-        var (posts, finishes) = (0, 0)
+        var posts = 0
+        var finishes = 0
         for round in 0..<1200 {
             let post = round % 3 == 0 ? samples.job() : samples.list { $0.job() }
             var text = round % 2 == 0 ? Array(post.utf8) : samples.mutated(post)

@@ -8,7 +8,8 @@ import WireFormat
 struct OutcomeWriterTests {
     @Test func `a job has the same bytes as by the table of fields`() {
         var random = SplitMix64(seed: 1)
-        var (writer, expected) = (OutcomeWriter(), [UInt8]())
+        var writer = OutcomeWriter()
+        var expected = [UInt8]()
         func time() -> JobTimestamp {
             let times = [
                 0, -1, 86_399_999, 1_800_000_000_000 + Int64(random.below(200_000_000)), .max, Int64(random.below(1 << 48)),
@@ -16,7 +17,8 @@ struct OutcomeWriterTests {
             return JobTimestamp(milliseconds: times[Int(random.below(6))])
         }
         for round in 0..<420 {
-            let (text, isClaimed) = (["", "plain", "é \"q\" \\ \n"][round % 3], round % 2 == 0)
+            let text = ["", "plain", "é \"q\" \\ \n"][round % 3]
+            let isClaimed = round % 2 == 0
             var job = Job(
                 id: JobID(high: random.next(), low: random.next()), board: "b", name: text,
                 details: round % 5 == 0 ? [] : Array("[1,\n2]".utf8), priority: JobPriority.allCases[round % 5],
@@ -32,10 +34,22 @@ struct OutcomeWriterTests {
             switch round % 7 {
             case 0: job.claimEnd = .session(9)
             case 1:
-                job.changeRare { ($0.tags, $0.maxFailures, $0.traceparent, $0.result) = (["a", "b"], 3, text, Array("7".utf8)) }
-            case 3: job.changeRare { ($0.lostClaims, $0.maxLostClaims, $0.leaseMilliseconds) = (2, 0, 100) }
+                job.changeRare {
+                    $0.tags = ["a", "b"]
+                    $0.maxFailures = 3
+                    $0.traceparent = text
+                    $0.result = Array("7".utf8)
+                }
+            case 3:
+                job.changeRare {
+                    $0.lostClaims = 2
+                    $0.maxLostClaims = 0
+                    $0.leaseMilliseconds = 100
+                }
             case 4: job.changeRare { if isClaimed { $0.key = "k" } else { $0.lastFailure = text } }
-            case 2: (job.isGone, job.isPartial) = (isClaimed, true)
+            case 2:
+                job.isGone = isClaimed
+                job.isPartial = true
             default: break
             }
             var table = JSONWriter(keepsLineBreaks: true)

@@ -30,9 +30,29 @@ extension RefusalTests {
         return cases
     }
 
+    /// The request `used` must exist, and the key d must be that of a job that is complete.
+    static func conversationCases(held: String, unknown: String, signal: String) -> [(String, Case)] {
+        func posting(_ job: String, _ keys: String = #""name":"s""#) -> String { #"{"job":{"name":"a"\#(job)},\#(keys)}"# }
+        let large = String(repeating: "x", count: 300_000)
+        let reused = #""name":"s","request":"used""#
+        return [
+            (held, Case("signalJob", "{\(reused)}", 409, "duplicate")),
+            (held, Case("signalByKey", #"{"key":"k",\#(reused)}"#, 409, "duplicate")),
+            (held, Case("postWithSignal", posting("", reused), 409, "duplicate")),
+            (held, Case("postWithSignal", posting(#","key":"d""#), 409, "unclaimable")),
+            (held, Case("postWithSignal", posting(#","key":"k""#, signal), 429, "quota_exceeded")),
+            (held, Case("postWithSignal", posting(#","details":"\#(large)""#), 413, "too_large")),
+            (held, Case("postWithSignal", posting(""), 409, "paused", path: "/v1/boards/paused/post-with-signal")),
+            (held, Case("emitOutput", #"{"who":"w1","first":0,"values":[{"topic":"t","value":"\#(large)"}]}"#, 413, "too_large")),
+            (held, Case("getAnswer", nil, 404, "not_found", path: "/v1/boards/b/answer?request=none")),
+            (unknown, Case("followJob", nil, 404, "not_found")),
+        ]
+    }
+
     /// Makes two jobs, a claimed and a trashed one, whose children have not been compensated yet.
     static func compensationCases(post: (String, String) async throws -> Void) async throws -> [(String, Case)] {
-        let (claimed, trashed) = (id.replacing("0192", with: "a192"), id.replacing("0192", with: "b192"))
+        let claimed = id.replacing("0192", with: "a192")
+        let trashed = id.replacing("0192", with: "b192")
         for caller in [claimed, trashed] {
             let child = caller.replacing("192", with: "777")
             let job = #"{"name":"a","uuid":"\#(child)","on_trash":{"name":"undo"}}"#

@@ -106,7 +106,8 @@ import WireFormat
                 try await refuses(400, "nonsense", body: #"{"nonsense":1}"#)
                 let (first, isRequired) = Self.firstField(of: schema)
                 if isRequired { try await refuses(400, first, body: "{}") }
-                let value = route.operation == "exchange" ? "[{}]" : isRequired ? "\"a\"" : "null"
+                let value =
+                    ["exchange": "[{}]", "postWithSignal": #"{"name":"a"}"#][route.operation] ?? (isRequired ? "\"a\"" : "null")
                 try await refuses(400, first, body: #"{"\#(first)":\#(value),"\#(first)":\#(value)}"#)
                 try await refuses(400, first, body: #"{"\#(first)":[]}"#)
             }
@@ -125,14 +126,20 @@ import WireFormat
         init(
             _ operation: String, _ body: String?, _ status: Int, _ code: String, owner: String? = nil, path: String? = nil
         ) {
-            (self.operation, self.body, self.status, self.code) = (operation, body, status, code)
-            (self.owner, self.path) = (owner, path)
+            self.operation = operation
+            self.body = body
+            self.status = status
+            self.code = code
+            self.owner = owner
+            self.path = path
         }
     }
 
     /// What depends on the state of the board: each code that a route names, but for those that need a sick cluster.
     @Test func `each route refuses what the board refuses`() async throws {
-        let (free, held, unknown) = (Self.id, Self.id.replacing("0192", with: "1192"), Self.id.replacing("0192", with: "2192"))
+        let free = Self.id
+        let held = Self.id.replacing("0192", with: "1192")
+        let unknown = Self.id.replacing("0192", with: "2192")
         try await TestGateway.with { gateway in
             let posted = try await gateway.post(
                 "/v1/boards/b/jobs", #"[{"name":"free","uuid":"\#(free)"},{"name":"held","uuid":"\#(held)"}]"#)
@@ -189,7 +196,8 @@ import WireFormat
                 (done, Case("cancelJob", nil, 409, "unclaimable")),
                 (held, Case("extendClaim", #"{"who":"w1","checkpoint":\#(huge)}"#, 413, "too_large")),
             ]
-            let (grouped, full) = (#"{"name":"a","group":"full"}"#, "/v1/boards/b/schedules/full")
+            let grouped = #"{"name":"a","group":"full"}"#
+            let full = "/v1/boards/b/schedules/full"
             _ = try await gateway.post("/v1/boards/b/groups/set", #"{"pattern":"full","max_jobs":0}"#)
             _ = try await gateway.post("\(full)/set", #"{"cron":"@yearly","job":\#(grouped)}"#)
             _ = try await gateway.post("/v1/boards/b/schedules/keyed/set", #"{"cron":"@yearly","job":{"name":"a","key":"k"}}"#)
@@ -222,9 +230,12 @@ import WireFormat
             for _ in 0..<16 { _ = try await gateway.post("/v1/boards/b/signal", #"{"key":"k",\#(signal)}"#) }
             for _ in 0..<16 { _ = try await gateway.post("/v1/boards/b/jobs/\(free)/signal", "{\(signal)}") }
             cases += Self.workflowCases(free: free, held: held, unknown: unknown, done: done, trashed: trashed, signal: signal)
+            _ = try await gateway.post("/v1/boards/b/jobs/\(held)/signal", #"{"name":"a","request":"used"}"#)
+            cases += Self.conversationCases(held: held, unknown: unknown, signal: signal)
             cases += try await Self.compensationCases { _ = try await gateway.post("/v1/boards/b/" + $0, $1) }
-            for operation in ["extendClaim", "abandonJob", "consumeJob", "trashJob", "recordSteps", "continueJob"] {
-                let who = operation == "recordSteps" ? #""steps":[{"name":"a"}],"who""# : #""who""#
+            for operation in ["extendClaim", "abandonJob", "consumeJob", "trashJob", "recordSteps", "continueJob", "emitOutput"] {
+                let who =
+                    (["recordSteps": #""steps":[{"name":"a"}],"#, "emitOutput": #""first":0,"#][operation] ?? "") + #""who""#
                 cases += [
                     (unknown, Case(operation, #"{\#(who):"w1"}"#, 404, "not_found")),
                     // Without a fence, a job that is not claimed can be trashed.
@@ -271,7 +282,7 @@ import WireFormat
             $0.limits.answerTime = .milliseconds(200)
         } _: { gateway in
             for route in RouteTable.all where route.refusals.contains("unavailable") && route.operation != "logIn" {
-                let query = route.operation == "listScheduleTimes" ? "?every_ms=1000" : ""
+                let query = ["listScheduleTimes": "?every_ms=1000", "getAnswer": "?request=r"][route.operation] ?? ""
                 let response = try await gateway.send(
                     route.method.rawValue, Self.path(route) + query, body: Self.shortestBody(of: route))
                 #expect([503, 504].contains(response.status), "\(route.operation): \(response.status) \(response.text)")

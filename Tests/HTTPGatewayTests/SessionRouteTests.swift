@@ -100,7 +100,8 @@ import Testing
     @Test func `sessions are listed a page at a time`() async throws {
         try await TestGateway.with { gateway in
             for who in ["a", "b", "c"] { _ = try await Self.open(gateway, who: who) }
-            var (found, cursor) = ([String?](), "")
+            var found = [String?]()
+            var cursor = ""
             repeat {
                 let page = try await gateway.get("/v1/sessions?limit=2\(cursor)").json()
                 found += (page["sessions"] as? [[String: Any]] ?? []).map { $0["who"] as? String }

@@ -40,7 +40,8 @@ final class TestGateway: Sendable {
         var settings = GatewaySettings(host: "127.0.0.1", port: 0, nodes: [address], own: address)
         settings.version = "test"
         // These never end in a test, so that a connection or a wait that ends has ended for the reason under test.
-        (settings.limits.idleTime, settings.limits.drainTime) = (.seconds(3600), .seconds(3600))
+        settings.limits.idleTime = .seconds(3600)
+        settings.limits.drainTime = .seconds(3600)
         // As on a larger machine; the tests with real nodes use the default.
         settings.loops = 3
         change(&settings)

@@ -117,7 +117,8 @@ import WireFormat
         try await TestGateway.with { gateway in
             try await Self.begin(gateway)
             let session = try await Self.post("/v1/sessions", #"{"who":"w","ttl_ms":60000}"#, gateway)["token"] ?? ""
-            let (boards, owned) = (#""boards":[{"board":"b"}]"#, #""session":"\#(session)""#)
+            let boards = #""boards":[{"board":"b"}]"#
+            let owned = #""session":"\#(session)""#
             let claims = [
                 ("\(Self.job)/claim", ""), ("\(Self.job)/claim", ",\(owned)"), ("\(Self.board)/claim", ""),
                 ("\(Self.board)/claim", ",\(owned)"), ("/v1/claim", ",\(boards)"),

@@ -19,16 +19,17 @@ def collected(*options):
 
 
 @pytest.mark.long
-def test_the_quarters_have_each_long_test_once_and_all_the_others():
+def test_the_eighths_have_each_long_test_once_and_all_the_others():
     def tests(markers, *options):
-        return set(collected("-m", markers, *options, "Tests/FlowTests", "Tests/ReleasedTests", "Tests/SecurityTests"))
+        return set(collected("-m", markers, *options, "Tests/ReleasedTests", "Tests/SecurityTests"))
 
     whole, long = tests("not proof"), tests("long and not proof")
-    rotated = {test for test in long if not test.startswith("Tests/ReleasedTests/")}
-    quarters = [tests("not proof", f"--quarter={number}") for number in (1, 2, 3, 4)]
-    assert all(each - rotated == whole - rotated and each & rotated for each in quarters)
-    assert sorted(test for each in quarters for test in each & rotated) == sorted(rotated)
-    assert max(len(each & rotated) for each in quarters) < len(rotated) * 3 / 5
+    rotated = {test for test in long if not re.search(r"test_stored\.py::.*_opens?_whole$", test)}
+    eighths = [tests("not proof", f"--eighth={number}") for number in range(1, 9)]
+    assert len(long - rotated) >= 3
+    assert all(each - rotated == whole - rotated and each & rotated for each in eighths)
+    assert sorted(test for each in eighths for test in each & rotated) == sorted(rotated)
+    assert max(len(each & rotated) for each in eighths) < len(rotated) * 3 / 5
 
 
 @pytest.mark.long
@@ -47,12 +48,12 @@ def test_commits_choose_every_slice_and_new_seeds(monkeypatch, tmp_path):
 
     monkeypatch.setitem(sweeps.choice_of.__globals__, "ROOT", tmp_path)
     git("init", "--quiet")
-    for number in range(100):
+    for number in range(200):
         (tmp_path / "file").write_text(str(number))
         git("add", "file")
         git("commit", "--quiet", "--no-gpg-sign", "--message", "change")
-    slices, seeds = zip(*(sweeps.choice_of(f"HEAD~{number}") for number in range(100)), strict=True)
-    assert set(slices) == {(number + 1, sweeps.SLICES) for number in range(sweeps.SLICES)} and len(set(seeds)) == 100
+    slices, seeds = zip(*(sweeps.choice_of(f"HEAD~{number}") for number in range(200)), strict=True)
+    assert set(slices) == {(number + 1, sweeps.SLICES) for number in range(sweeps.SLICES)} and len(set(seeds)) == 200
     git("commit", "--quiet", "--no-gpg-sign", "--amend", "--message", "reworded")
     assert sweeps.choice_of("HEAD") == (slices[0], seeds[0])
 

@@ -17,7 +17,8 @@ import WireFormat
     private static func folder(_ entries: [[Command]]) throws -> SimulatedDisk {
         let disk = SimulatedDisk()
         let log = try EventLog.open(on: disk, identity: identity, options: EventLogOptions(segmentBytes: 64 << 10)).0
-        var (last, sequence) = (EntrySummary.beforeFirst, UInt64(0))
+        var last = EntrySummary.beforeFirst
+        var sequence = UInt64(0)
         for commands in entries {
             let calls = commands.map { command in
                 if case .openSession = command {

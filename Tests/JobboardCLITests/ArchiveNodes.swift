@@ -15,10 +15,11 @@ struct ArchiveNodes {
             status.members = (1...count).map {
                 .init(node: $0, clientAddress: "h:\($0)", reachable: true, datagrams: true, durable: 0)
             }
-            (status.leader, status.formats.cluster) = (1, 4)
+            status.leader = 1
+            status.formats.cluster = 4
             for part in ArchivePart.allCases {
                 status.archive[part].first = 1
-                status.archive[part].details?.oldestHeld = 1
+                status.archive[part].diagnostics?.oldestReadable = 1
                 status.budgets.append(.init(name: part.setting, used: 1 << 20, limit: 1 << 30))
             }
             return status
@@ -27,9 +28,11 @@ struct ArchiveNodes {
 
     /// With the default role, one that waits to join.
     static func node(_ id: UInt64, role: NodeStatus.Role = .repairing) -> NodeStatus {
-        var (status, details) = (NodeStatus(cluster: "c", node: id, role: role, term: 1), ArchiveStatus.Details())
-        (details.maxBytes, details.maxAge) = (1 << 30, 30 * day)
-        for part in ArchivePart.allCases { status.archive[part].details = details }
+        var status = NodeStatus(cluster: "c", node: id, role: role, term: 1)
+        var diagnostics = ArchiveStatus.Diagnostics()
+        diagnostics.maxBytes = 1 << 30
+        diagnostics.maxAge = 30 * day
+        for part in ArchivePart.allCases { status.archive[part].diagnostics = diagnostics }
         return status
     }
 
@@ -43,18 +46,18 @@ struct ArchiveNodes {
 
     mutating func lose(_ ranges: Range<UInt64>..., acknowledged: UInt64 = 0) {
         self[1].lost = RangeSet(ranges).size
-        self[1].details?.lostPositions = RangeSet(ranges)
-        self[1].details?.acknowledged = acknowledged
+        self[1].diagnostics?.lostPositions = RangeSet(ranges)
+        self[1].diagnostics?.acknowledged = acknowledged
     }
 
     mutating func limit(_ node: Int, _ part: ArchivePart = .finished, bytes: UInt64, used: UInt64 = 0) {
-        all[node - 1].archive[part].details?.maxBytes = bytes
+        all[node - 1].archive[part].diagnostics?.maxBytes = bytes
         all[node - 1].budgets.removeAll { $0.name == part.setting }
         all[node - 1].budgets.append(.init(name: part.setting, used: used, limit: bytes))
     }
 
     /// As nodes of 0.4.0 answer.
     mutating func dropDetails() {
-        for node in all.indices { for part in ArchivePart.allCases { all[node].archive[part].details = nil } }
+        for node in all.indices { for part in ArchivePart.allCases { all[node].archive[part].diagnostics = nil } }
     }
 }

@@ -44,9 +44,9 @@ import WireFormat
 
     @Test func `what is at risk is a warning`() {
         let results = [
-            Self.check { $0[1].details?.underReplicated = 1200 }, Self.check { $0[2].missing = 3 },
-            Self.check { $0[2].isShort = true }, Self.check { $0[3].details?.isBacklogged = true },
-            Self.check { $0[1].details?.holdsBackWrites = true }, Self.check { $0[1].first = 0 },
+            Self.check { $0[1].diagnostics?.underReplicated = 1200 }, Self.check { $0[2].missing = 3 },
+            Self.check { $0[2].isShort = true }, Self.check { $0[3].diagnostics?.isBacklogged = true },
+            Self.check { $0[1].diagnostics?.refusesWrites = true }, Self.check { $0[1].first = 0 },
         ]
         #expect(results.allSatisfy { $0.state == .warning })
         #expect(
@@ -61,12 +61,17 @@ import WireFormat
 
     @Test func `a cluster without an archive is OK, and one that is silent is unknown`() {
         let empty = Self.check { nodes in
-            for node in 0..<3 { (nodes.all[node].budgets, nodes.all[node].archive) = ([], ArchiveStatus()) }
+            for node in 0..<3 {
+                nodes.all[node].budgets = []
+                nodes.all[node].archive = ArchiveStatus()
+            }
         }
         #expect(empty.state == .ok && empty.summary == "the voters keep no finished jobs or events")
         #expect(ArchiveCheck.result(for: [.init(address: "h:1")]).state == .unknown)
         var leaderless = ArchiveNodes()
-        (leaderless.all[0].role, leaderless.all[0].leader, leaderless.all[1].leader) = (.follower, nil, nil)
+        leaderless.all[0].role = .follower
+        leaderless.all[0].leader = nil
+        leaderless.all[1].leader = nil
         #expect(ArchiveCheck.result(for: Array(leaderless.reports.prefix(2))).state == .unknown)
     }
 
@@ -82,8 +87,8 @@ import WireFormat
     @Test func `the JSON and the metrics have the details`() {
         var nodes = ArchiveNodes()
         nodes.lose(5..<11, acknowledged: 2)
-        nodes[1].details?.underReplicated = 3
-        nodes[1].details?.isBacklogged = true
+        nodes[1].diagnostics?.underReplicated = 3
+        nodes[1].diagnostics?.isBacklogged = true
         let json = ClusterStatus.json(nodes.reports[0])
         #expect(
             json.contains(#""unacknowledged":4,"lost_ranges":[{"first":5,"last":10}],"under_replicated":3,"backlogged":true"#))

@@ -19,7 +19,8 @@ import Testing
     /// Serves the file as a node does that is not ready at every other request, and its archive a block at a time.
     private func serve(_ file: [UInt8], pieceBytes: Int, to copy: BackupCopy) async throws -> BackupCopy.Copied {
         let end = Int(try BackupHeader.read(file).fileBytes)
-        var (items, isReady) = (file[end...], true)
+        var items = file[end...]
+        var isReady = true
         return try await copy.run { offset, _ in
             #expect(offset < end)
             isReady.toggle()
@@ -35,7 +36,8 @@ import Testing
 
     @Test(arguments: ["seed-log", "seed-snapshot", "seed-archive"], [7, 600, 10_000])
     func `a backup arrives unchanged, whatever its pieces`(name: String, pieceBytes: Int) async throws {
-        let (file, copy) = (try golden(name), BackupCopy(to: try BackupOutput(path: target.path), rate: nil))
+        let file = try golden(name)
+        let copy = BackupCopy(to: try BackupOutput(path: target.path), rate: nil)
         defer { copy.end() }
         let copied = try await serve(file, pieceBytes: pieceBytes, to: copy)
         #expect(copied.bytes == file.count)
@@ -45,7 +47,8 @@ import Testing
     /// The bytes are in the snapshot, in the last piece before the archive, and in the archive.
     @Test(arguments: [900, 1444, 1600])
     func `a damaged backup leaves no file, and the next source starts again`(offset: Int) async throws {
-        let (file, copy) = (try golden("seed-archive"), BackupCopy(to: try BackupOutput(path: target.path), rate: nil))
+        let file = try golden("seed-archive")
+        let copy = BackupCopy(to: try BackupOutput(path: target.path), rate: nil)
         defer { copy.end() }
         var damaged = file
         damaged[offset] ^= 1

@@ -39,7 +39,10 @@ import WireFormat
 
     private static func status(_ node: UInt64, syncs: UInt64, commit: UInt64, raw: UInt64, stored: UInt64) -> NodeStatus {
         var status = NodeStatus(cluster: "c", node: node, role: .follower, term: 1)
-        (status.syncs, status.commit, status.rawBytes, status.storedBytes) = (syncs, commit, raw, stored)
+        status.syncs = syncs
+        status.commit = commit
+        status.rawBytes = raw
+        status.storedBytes = stored
         return status
     }
 

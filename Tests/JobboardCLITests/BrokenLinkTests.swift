@@ -10,7 +10,8 @@ import WireFormat
     private static func statuses(_ count: UInt64, broken: [UInt64] = []) -> [NodeStatus] {
         (1...count).map { node in
             var status = NodeStatus(cluster: "c", node: node, role: node == 1 ? .leader : .follower, term: 1)
-            (status.formats.cluster, status.formats.newest) = (7, 7)
+            status.formats.cluster = 7
+            status.formats.newest = 7
             status.leader = 1
             status.members = (1...count).map {
                 .init(node: $0, clientAddress: "h:\($0)", reachable: true, datagrams: true, durable: 0)

@@ -10,7 +10,10 @@ import Testing
             ["name=a failures>=3", "--board", "mail", "--limit", "5", "--rate", "50/s", "--reason", "r", "--who", "w"]
         ).bulk
         var want = BulkRequest(board: "mail", filter: try JobFilter("name=a failures>=3"), action: .restore)
-        (want.limit, want.rate, want.reason, want.worker) = (5, 50, "r", "w")
+        want.limit = 5
+        want.rate = 50
+        want.reason = "r"
+        want.worker = "w"
         #expect(try bulk.request(.restore) == want)
         #expect(try BulkPurgeCommand.parse(["board=x"]).bulk.request(.purge).board == "x")
     }

@@ -11,11 +11,14 @@ import WireFormat
     private static func reports(_ change: (inout [NodeStatus?]) -> Void = { _ in }) -> [ClusterStatus.Report] {
         var nodes: [NodeStatus?] = (1...3).map { (node: UInt64) in
             var status = NodeStatus(cluster: "c", node: node, role: node == 1 ? .leader : .follower, term: 1)
-            (status.formats.cluster, status.formats.newest) = (7, 7)
+            status.formats.cluster = 7
+            status.formats.newest = 7
             status.members = [1, 2, 3].map {
                 .init(node: $0, clientAddress: "h:\($0)", reachable: true, datagrams: true, durable: 0)
             }
-            (status.leader, status.commit, status.applied) = (1, 100, 100)
+            status.leader = 1
+            status.commit = 100
+            status.applied = 100
             return status
         }
         change(&nodes)
@@ -34,7 +37,8 @@ import WireFormat
     func `a backlog is a problem above its limits`(ready: UInt64, seconds: Int64, code: Int32) throws {
         let check = try BacklogCheck.parse(["--warning", "10", "--critical", "20", "--warning-age", "1m", "--critical-age", "1h"])
         var board = BoardsPage.Board(name: "b")
-        (board.ready, board.readySince) = (ready, JobTimestamp(milliseconds: 0))
+        board.ready = ready
+        board.readySince = JobTimestamp(milliseconds: 0)
         let status = BoardStatus(summary: board, pauses: [], settings: BoardSettings())
         #expect(check.result(for: status, at: JobTimestamp(milliseconds: 1000 * seconds)).state.rawValue == code)
     }
@@ -47,7 +51,13 @@ import WireFormat
         #expect(check.result(for: Self.reports { $0[1]?.role = .repairing }).state == .warning)
         let one = check.result(for: Self.reports { $0[2] = nil })
         #expect(one.state == .warning && one.summary == "2 of 3 nodes serve, lag 0; node 3: unreachable")
-        #expect(check.result(for: Self.reports { ($0[1], $0[2]) = (nil, nil) }).state == .critical)
+        #expect(
+            check.result(
+                for: Self.reports {
+                    $0[1] = nil
+                    $0[2] = nil
+                }
+            ).state == .critical)
     }
 
     @Test func `a node may stop only if the other two can serve together`() {
@@ -62,7 +72,11 @@ import WireFormat
         #expect(result { $0[0]?.commit = 20_000 }.state == .critical)
         #expect(result { $0[0]?.membership = MembershipStatus(index: 9, phase: .switching, nodes: []) }.state == .critical)
         // Only the check has lost its way to the peers.
-        #expect(result { ($0[1], $0[2]) = (nil, nil) }.state == .critical)
+        #expect(
+            result {
+                $0[1] = nil
+                $0[2] = nil
+            }.state == .critical)
     }
 
     @Test(arguments: [0, 2]) func `a sick node does not count, whether it or the leader says so`(witness: Int) {

@@ -8,13 +8,13 @@ import Testing
 /// What holds for all commands. A new command has to be named in one of these lists, or gets its options from a shared group.
 @Suite struct CommandLineRuleTests {
     /// What they print has its own form: the course of a run, a node's log lines, a secret, a script, a line for Nagios, or
-    /// the value of a step.
+    /// the values of a job.
     private static let withoutOutput: Set = [
         "bench", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "demo", "gateway",
         "secret new", "serve", "work", "certs ca", "certs gateway", "certs node", "tokens add", "tokens revoke",
         "resume-node", "retire-generation", "step call", "step call-all", "step run", "step sleep", "step wait", "check quorum",
         "check archive", "check memory", "check details", "step first", "step continue-with", "step version",
-        "clock now", "clock advance",
+        "clock now", "clock advance", "step answer", "ask", "emit", "follow", "logs",
     ]
 
     /// They destroy something, take it away from others, or change very many jobs.
@@ -27,7 +27,8 @@ import Testing
 
     /// What they do can be undone, or is what workers do all the time.
     private static let harmless: Set = [
-        "abandon", "bench", "board list", "board pause", "board resume", "board set", "board show", "bulk cancel", "bulk list",
+        "accept", "abandon", "bench", "board list", "board pause", "board resume", "board set", "board show", "bulk cancel",
+        "bulk list",
         "claim", "consume", "count", "demo", "entities", "explain", "explain-claim", "extend", "gateway", "history", "list",
         "log diff", "log dump", "log verify", "owner", "post", "secret new", "serve", "sessions", "show", "status", "watch",
         "work", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "transfer-leader",
@@ -37,6 +38,7 @@ import Testing
         "schedule resume", "schedule run", "schedule set", "schedule show", "resume-node", "signal", "steps", "step call",
         "step call-all", "step run", "step sleep", "step wait", "check quorum", "check archive", "step first",
         "step continue-with", "step version", "check memory", "check details", "clock now", "clock advance",
+        "step answer", "ask", "emit", "follow", "logs",
     ]
 
     /// The options that say where and how, by the names of their variables.

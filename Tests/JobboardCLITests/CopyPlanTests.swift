@@ -16,7 +16,9 @@ import Testing
             id: id(number), board: "b", name: "n", details: [], priority: .normal, createdOn: now, position: number, state: state,
             lastModified: now)
         var extras = JobExtras.Values()
-        (extras.group, extras.after, extras.afterGroup) = (group, after.map { .init(id: id($0)) }, afterGroup)
+        extras.group = group
+        extras.after = after.map { .init(id: id($0)) }
+        extras.afterGroup = afterGroup
         job.changeRare { $0.extras = JobExtras(extras) }
         return job
     }
@@ -43,15 +45,36 @@ import Testing
     }
 
     @Test func `a step that ended after the cancel is copied only for a compensation that is still to run`() {
-        var (order, refund) = (Self.job(1, .trashed), Self.job(2))
+        var order = Self.job(1, .trashed)
+        var refund = Self.job(2)
         var charge = JobStep("charge", .value, startedOn: Self.now)
-        (charge.state, charge.isLate) = (.done, true)
-        order.changeWorkflow { ($0.steps, $0.hookJob) = (StepList([charge]), refund.id) }
+        charge.state = .done
+        charge.isLate = true
+        order.changeWorkflow {
+            $0.steps = StepList([charge])
+            $0.hookJob = refund.id
+        }
         var parents = JobParents()
         parents.poster = .init(id: order.id)
         refund.changeRare { $0.extras = JobExtras.changing($0.extras) { $0.parents = parents } }
         #expect(Self.plan([order, refund]).steps[0].steps?.steps.map(\.name) == ["charge"])
         #expect(Self.plan([order]).steps[0].steps?.steps == [])
+    }
+
+    @Test func `steps are recorded as they are listed, and settled in their order`() {
+        func step(_ name: String, _ kind: JobStep.Kind, order: UInt32) -> JobStep {
+            var step = JobStep(name, kind, startedOn: Self.now)
+            step.state = .done
+            step.order = order
+            if kind == .child { step.subject = .child(JobLink(board: "b", id: Self.id(9), position: 9)) }
+            return step
+        }
+        let ship = step("ship", .child, order: 4)
+        let vote = step("vote", .signal, order: 2)
+        let calls = step("$retry#parts:#calls:1", .value, order: 1)
+        let accepted = step("$retry#accepted", .value, order: 3)
+        let moves = StepCopy(steps: [ship, vote, calls, accepted], signals: []).moves
+        #expect(moves == [.record([ship]), .record([vote]), .record([calls]), .settle(vote), .record([accepted]), .settle(ship)])
     }
 
     @Test func `lookups go on beside a part of the archive that is out of reach`() async throws {
@@ -65,7 +88,7 @@ import Testing
     @Test func `only dependants that a purge has cut off are replaced`() {
         let source = [Self.job(1, .trashed)] + [2, 3, 4].map { Self.job($0, .trashed, after: [1]) } + [Self.job(5, .trashed)]
         let plan = Self.plan(source, selected: [1], target: [Self.job(2, .trashed), Self.job(3), Self.job(4, .complete)])
-        #expect(plan.steps.map(\.job.id.low) == [1, 2] && plan.replaced.map(\.id.low) == [2] && plan.present == 2)
+        #expect(plan.steps.map(\.job.id.low) == [1, 2] && plan.replaced.map(\.id.low) == [2] && plan.present.count == 2)
     }
 
     @Test func `a copy for the trash can't be claimed, and is found again after an interruption`() throws {

@@ -12,7 +12,8 @@ private nonisolated(unsafe) var sockets: [Int32] = [-1, -1]
         let result = try await #require(processExitsWith: .exitCode(7), observing: [\.standardErrorContent]) {
             // This process has inherited the sockets of other tests. Shut down here, they would fail there.
             for file in 3..<getdtablesize() {
-                var (type, length) = (0 as Int32, socklen_t(MemoryLayout<Int32>.size))
+                var type = 0 as Int32
+                var length = socklen_t(MemoryLayout<Int32>.size)
                 if getsockopt(file, SOL_SOCKET, SO_TYPE, &type, &length) == 0 { close(file) }
             }
             _ = socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &sockets)

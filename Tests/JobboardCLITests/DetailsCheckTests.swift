@@ -7,9 +7,11 @@ import WireFormat
 
 @Suite struct DetailsCheckTests {
     private func result(_ change: (inout BacklogStatus) -> Void) -> CheckResult {
-        var (status, backlog) = (NodeStatus(cluster: "c", node: 1, role: .leader, term: 1), BacklogStatus())
+        var status = NodeStatus(cluster: "c", node: 1, role: .leader, term: 1)
+        var backlog = BacklogStatus()
         status.members = [.init(node: 1, clientAddress: "h:1", reachable: true, datagrams: true, durable: 0)]
-        (backlog.bytes, backlog.limit) = (70 << 20, 100 << 20)
+        backlog.bytes = 70 << 20
+        backlog.limit = 100 << 20
         change(&backlog)
         status.backlog = backlog
         return DetailsCheck.result(for: ClusterStatus.inOrder([.init(address: "h:1", status: status)]))

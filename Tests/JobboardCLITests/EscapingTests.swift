@@ -15,10 +15,13 @@ import Testing
 
     @Test(arguments: ["/bin/sh", "/bin/bash"], texts + ["", "\n", "a\r\n\n", "-%s\\n\u{1b}[2J'!\"", "\u{202e}1\u{a0}$(echo x)"])
     func `a shell reads the same bytes from a word`(shell: String, text: String) throws {
-        let (word, process, output) = (ShellWord.quoted(text), Process(), Pipe())
+        let word = ShellWord.quoted(text)
+        let process = Process()
+        let output = Pipe()
         #expect(Console.printable(word).hasSameBytes(as: word))
         process.executableURL = URL(filePath: shell)
-        (process.arguments, process.standardOutput) = (["-c", "printf '<%s>' \(word)"], output)
+        process.arguments = ["-c", "printf '<%s>' \(word)"]
+        process.standardOutput = output
         try process.run()
         #expect(try output.fileHandleForReading.readToEnd() == Data("<\(text)>".utf8))
     }

@@ -41,6 +41,8 @@ import Testing
         ["post", "n", "--on-trash-details", "1"],
         ["restore", "--where", "name=a", "--afresh", "--keep-steps"],
         ["restore", "00000000-0000-0000-0000-000000000001", "--afresh", "--keep-steps"],
+        ["ask", "say"], ["ask", "--post", "chat", "a", "b"], ["post", "n", "--value", "1"], ["emit", "t"],
+        ["emit", "t", "--log", "info", "--lines"], ["step", "answer", "a", "--value", "1", "--refuse", "no"],
         ["log", "dump", "d", "--all", "--through", "4"],
     ])
     func `a wrong command line is usage and one line`(arguments: [String]) throws {

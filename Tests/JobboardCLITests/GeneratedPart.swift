@@ -14,7 +14,9 @@ struct GeneratedPart {
         let page = try String(contentsOf: Self.docs.appending(path: name), encoding: .utf8)
         let begin = try #require(page.range(of: "<!-- generated: begin -->\n\n"), "\(name) lacks a marker")
         let end = try #require(page.range(of: "\n<!-- generated: end -->"), "\(name) lacks a marker")
-        (self.name, self.page, range) = (name, page, begin.upperBound..<end.lowerBound)
+        self.name = name
+        self.page = page
+        range = begin.upperBound..<end.lowerBound
     }
 
     var text: String { String(page[range]) }

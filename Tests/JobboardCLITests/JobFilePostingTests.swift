@@ -44,7 +44,8 @@ import Testing
     }
 
     @Test func `a batch that is posted in part is continued after that part`() async throws {
-        let (invalid, full) = (JobboardError(.invalidArgument, "no"), JobboardError(.readOnly, "full"))
+        let invalid = JobboardError(.invalidArgument, "no")
+        let full = JobboardError(.readOnly, "full")
         // Lines 1 to 4, 1 to 2, 1, 2, and 3 to 4.
         let result = try await Self.post(answers: [invalid, invalid, nil, invalid, full])
         let failure = try #require(result.failure)
@@ -54,7 +55,8 @@ import Testing
     }
 
     @Test func `a batch stays in doubt when a later attempt is not applied`() async throws {
-        let (lost, full) = (JobboardError(.unavailable, "no answer", outcome: .unknown), JobboardError(.readOnly, "full"))
+        let lost = JobboardError(.unavailable, "no answer", outcome: .unknown)
+        let full = JobboardError(.readOnly, "full")
         let result = try await Self.post(answers: [lost, full])
         let failure = try #require(result.failure)
         #expect(failure.status == .outcomeUnknown)

@@ -28,7 +28,8 @@ import WireFormat
             #expect(Self.numbers(in: row) == expected, "the row '\(label)'")
         }
         let limits = BoardLimits()
-        let (lease, session) = (limits.leaseMilliseconds, limits.owningTTLMilliseconds)
+        let lease = limits.leaseMilliseconds
+        let session = limits.owningTTLMilliseconds
         check("size of the details", limits.jsonBytes)
         check("nesting", JSONSyntax.maxDepth)
         check("checkpoint", limits.checkpointBytes)

@@ -138,7 +138,8 @@ import Testing
     @Test func `another clusters log is refused`() throws {
         let disk = SimulatedDisk()
         _ = try EventLog.open(on: disk, identity: LogIdentity(cluster: "elsewhere", node: 1))
-        let (one, other) = (try Self.report(Self.folder([]).0), try Self.report(disk))
+        let one = try Self.report(Self.folder([]).0)
+        let other = try Self.report(disk)
         #expect(throws: CommandFailure.self) { try LogDifference(one, other, names: ("a", "b")) }
     }
 }

@@ -27,7 +27,7 @@ import WireFormat
     @Test func `replacing the most generous voter names the positions that only it has`() {
         let warnings = Self.warnings {
             $0.limit(3, bytes: 4 << 30, used: 3 << 30)
-            $0[1].details?.oldestHeld = 5001
+            $0[1].diagnostics?.oldestReadable = 5001
             $0.all[0].finishedSince = Self.time(day: 90)
         }
         #expect(
@@ -44,7 +44,7 @@ import WireFormat
         #expect(warning { $0.limit(1, bytes: 4 << 30) }.contains("will keep fewer of them"))
         #expect(warning { $0.limit(2, bytes: 0) }.contains("drops all finished jobs"))
         let shorter = warning {
-            $0[2].details?.maxAge = 10 * ArchiveNodes.day
+            $0[2].diagnostics?.maxAge = 10 * ArchiveNodes.day
             $0.all[0].finishedSince = Self.time(day: 75)
         }
         #expect(shorter.contains("drops those from before 1970-04-01") && shorter.contains("set journal_days to 30 on"))

@@ -41,7 +41,9 @@ import WireFormat
     @Test func `status says what takes a full disk`() {
         let lines = ClusterStatus.refusals(
             reports { status in
-                (status.headroom, status.clusterHeadroom, status.diskBytes) = (.reserve, .reserve, 3 << 20)
+                status.headroom = .reserve
+                status.clusterHeadroom = .reserve
+                status.diskBytes = 3 << 20
                 status.budgets = [BudgetReading(name: "finished_bytes", used: 1 << 20, limit: 1 << 30, refused: 0)]
             })
         #expect(lines.first == "disk: posts are refused; on node 1, the log takes 3.0 MiB and the archive 1.0 MiB")

@@ -8,11 +8,12 @@ import Testing
 @Suite struct RestoreCostTests {
     /// The old cluster kept 1 GiB.
     private static func warnings(bytes: UInt64, _ change: (inout RestoredArchive.Part) -> Void = { _ in }) -> [String] {
-        var (restored, plan) = (RestoredArchive.Part(first: 1, missing: 0), ArchivePlan())
+        var restored = RestoredArchive.Part(first: 1, missing: 0)
+        var plan = ArchivePlan()
         plan.limits = [.init(node: 1, bytes: 1 << 30, age: 1)]
         change(&restored)
         return RestoreCost.warnings(
-            for: restored, .finished, plan: plan, options: bytes > 0 ? JournalOptions(maxBytes: bytes) : nil)
+            for: restored, .finished, plan: plan, options: bytes > 0 ? ArchiveOptions(maxBytes: bytes) : nil)
     }
 
     @Test func `limits that cost nothing, or no more than the old ones, are not mentioned`() {

@@ -15,8 +15,10 @@ import Testing
     }
 
     @Test func `settings ask first only if they may delete jobs`() throws {
-        var (summary, settings) = (BoardsPage.Board(name: "b"), BoardSettings())
-        (summary.trashed, settings.keepTrashedFor) = (1, .seconds(60))
+        var summary = BoardsPage.Board(name: "b")
+        var settings = BoardSettings()
+        summary.trashed = 1
+        settings.keepTrashedFor = .seconds(60)
         let board = BoardStatus(summary: summary, pauses: [], settings: settings)
         #expect(try BoardSetCommand.parse(["--keep-trashed-for", "1s"]).deletion(on: board) != nil)
         #expect(try BoardSetCommand.parse(["--keep-trashed-for", "1h", "--keep-complete", "0"]).deletion(on: board) == nil)

@@ -14,7 +14,8 @@ import WireFormat
         var charge = JobStep("charge\(mark)", .value, startedOn: start)
         charge.settle(as: .done, value: Array("\"ch_1\(mark)\"".utf8), at: start)
         var wait = JobStep("approval", .signal, startedOn: start)
-        (wait.subject, wait.until) = (.signal("approved\(mark)"), start.adding(milliseconds: 3_600_000))
+        wait.subject = .signal("approved\(mark)")
+        wait.until = start.adding(milliseconds: 3_600_000)
         var call = JobStep("label", .child, startedOn: start)
         call.subject = .child(JobLink(board: "print", id: JobID(high: 0, low: 2), position: 2))
         var job = Job(
@@ -57,11 +58,24 @@ import WireFormat
         var writer = JSONWriter()
         writer.write(Self.suspended(), duplicate: false)
         let filed = try FiledJob(try JSONReader.read(writer.bytes), of: writer.bytes, name: nil)
-        let copy = try #require(filed.steps)
+        let job = try #require(filed.listed).job(filed.job, on: "b", place: 1, now: Self.start)
+        let copy = try #require(StepCopy(job, awaitsCompensation: false))
         #expect(copy.steps.map(\.state) == [.done, .pending, .pending] && copy.steps[0].value == Array("\"ch_1\"".utf8))
         #expect(copy.steps[1].signal == "approved" && copy.steps[1].until == Self.suspended().steps[1].until)
         #expect(copy.signals.map(\.name) == ["note"] && copy.wait == StepWait(["approval", "label"], needsAll: false))
-        #expect(filed.obstacle != nil)
+        #expect(filed.listed?.obstacle != nil)
+    }
+
+    @Test func `a stack keeps the last lines that fit, and only while the job has room`() throws {
+        let lines = (1...20).map { "\($0)" + String(repeating: "é", count: 200) }
+        let outcome = StepProcess.Outcome(end: .exited(1), lastErrorLines: lines)
+        func stack(in job: Job) throws -> String? {
+            try JSONReader.read(outcome.errorJSON(in: job)).members?.first { $0.name == "stack" }?.value.string
+        }
+        var job = Self.suspended()
+        #expect(try stack(in: job) == lines.suffix(10).joined(separator: "\n"))
+        job.changeWorkflow { $0.steps[0].value = [UInt8](repeating: 0x31, count: 1 << 20) }
+        #expect(try stack(in: job) == nil)
     }
 
     @Test func `a request has at most a thousand steps and about a megabyte`() {

@@ -79,7 +79,8 @@ import Testing
 
     @Test func `a job that is gone has a row, too`() {
         var job = Self.job()
-        (job.isPartial, job.isGone) = (true, true)
+        job.isPartial = true
+        job.isGone = true
         let cells = JobRow.cells(of: job, now: Self.now)
         #expect(cells.count == JobRow.columns.count && cells[2] == "GONE")
     }
@@ -87,7 +88,7 @@ import Testing
     @Test func `a free job shows its age`() {
         #expect(
             JobRow.cells(of: Self.job(), now: Self.now)
-                == ["00000000-0000-0000-0000-000000000001", "n", "UNCLAIMED", "HIGH", "-", "-", "1m old", "", "", ""])
+                == ["00000000-0000-0000-0000-000000000001", "n", "UNCLAIMED", "HIGH", "-", "-", "1m old", "", "", "", ""])
     }
 
     @Test func `a claimed job shows its owner its fence and what is left of the lease`() {
@@ -97,7 +98,7 @@ import Testing
             $0.fence = 42
             $0.leaseUntil = JobTimestamp(milliseconds: 1_030_000)
         }
-        #expect(Array(JobRow.cells(of: job, now: Self.now)[2...]) == ["CLAIMED", "HIGH", "w1", "42", "30s left", "", "", ""])
+        #expect(Array(JobRow.cells(of: job, now: Self.now)[2...]) == ["CLAIMED", "HIGH", "w1", "42", "30s left", "", "", "", ""])
         #expect(JobRow.time(of: job, now: JobTimestamp(milliseconds: 1_030_000)) == "lease expired")
     }
 
@@ -110,7 +111,7 @@ import Testing
                 $0.lastFailure = "no space"
             }
         }
-        #expect(Array(JobRow.cells(of: job, now: Self.now)[8...]) == ["3 of 3", "no space"])
+        #expect(Array(JobRow.cells(of: job, now: Self.now)[9...]) == ["3 of 3", "no space"])
     }
 
     @Test func `a delayed job shows when it can be claimed`() {

@@ -13,7 +13,9 @@ struct HTTPCrowdTests {
 
     @Test(arguments: [1, 2, 7, 1000])
     func `responses are read however their bytes arrive`(size: Int) {
-        var (statuses, body, ends) = ([UInt](), [UInt8](), 0)
+        var statuses = [UInt]()
+        var body = [UInt8]()
+        var ends = 0
         let decoder = ResponseDecoder()
         for _ in 1...2 { decoder.expectResponse() }
         let bytes = Array(Self.text.utf8)

@@ -7,7 +7,9 @@ import Testing
 struct SearchEndTests {
     private func end(depth: Int = .max, states: Int = .max, timeouts: Int = 1) throws -> SearchEnd {
         var bounds = SearchBounds.nothing
-        (bounds.depth, bounds.states, bounds.timeouts) = (depth, states, timeouts)
+        bounds.depth = depth
+        bounds.states = states
+        bounds.timeouts = timeouts
         var search = ExhaustiveSearch(bounds)
         return SearchEnd(try search.run(), within: bounds)
     }

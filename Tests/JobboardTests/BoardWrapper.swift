@@ -105,6 +105,8 @@ extension BoardWrapper {
         try await inner.perform(command)
     }
 
+    func emit(_ want: EmitRequest, timeout: Duration?) async throws(JobboardError) { try await inner.emit(want, timeout: nil) }
+
     func claimForWorker(
         _ worker: String, count: Int, wait: Duration, session: JobSession, priorities: JobPriorities, name: String?,
         board: String?

@@ -14,6 +14,14 @@ import WireFormat
         #expect(gateway.wait(milliseconds: 200).sends.map(\.number) == [refused.number])
     }
 
+    @Test func `output that is refused pauses no other call, also of a single caller`() throws {
+        let client = ClientHarness()
+        let claim = ClaimCredential(board: "b", job: JobID(high: 1, low: 2), who: "w")
+        let refused = try client.open(1, .write(.workflow(.emit(EmitRequest(claim, first: 0, values: [])))))
+        #expect(client.answer(refused.number, .failed(JobboardError(.overloaded, "busy"))).error(for: 1)?.code == .overloaded)
+        #expect(client.submit(2, .post("y")).sends.count == 1)
+    }
+
     @Test func `exchanges that wait for the archive leave a gateway's window open`() throws {
         var job = NewJob(id: JobID(high: 1, low: 2), name: "n")
         job.after = [JobID(high: 3, low: 4)]

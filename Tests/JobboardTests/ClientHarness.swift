@@ -23,6 +23,7 @@ final class ClientHarness {
     /// The term that the node claims to lead in its hello.
     var term: UInt64 = 1
     var knowsAttempts = true
+    var knowsFormatSeven = true
 
     init(nodes: [String] = ["a:1", "b:1", "c:1"], configure: (inout Machine.Configuration) -> Void = { _ in }) {
         var configuration = Machine.Configuration()
@@ -38,7 +39,10 @@ final class ClientHarness {
         machine.pump(now: now, actions: &actions)
         presented += actions.sends.filter(\.isResumption).map { Presented(connection: self.connection, request: $0.request) }
         actions.sends.removeAll(where: \.isResumption)
-        if let connect = actions.connect { (node, connection) = (connect.node, connect.connection) }
+        if let connect = actions.connect {
+            node = connect.node
+            connection = connect.connection
+        }
         return actions
     }
 
@@ -57,7 +61,8 @@ final class ClientHarness {
     func greet(leader: String? = nil, cluster: String = "test", members: [String] = []) -> Actions<Int> {
         let connection = self.connection
         let plain = ClientHello(cluster: cluster, node: 1, leader: leader, term: term, members: members)
-        let hello = knowsAttempts ? plain.knowingAttempts : plain
+        var hello = knowsAttempts ? plain.knowingAttempts : plain
+        if !knowsFormatSeven { hello.extensions.removeLast() }
         return play {
             _ = $0.connected(connection, now: $1)
             $0.greeted(hello, on: connection, now: $1, actions: &$2)
@@ -104,6 +109,7 @@ extension Work {
     /// It has a dependency, so it shares no exchange.
     static func post(_ name: String) -> Work {
         var job = NewJob(id: JobID(high: 1, low: 2), name: name)
+        job.markIDAsMadeUp()
         job.after = [JobID(high: 1, low: 1)]
         return .write(.post(board: "b", jobs: [job]))
     }
@@ -159,6 +165,7 @@ func claimedJob(_ low: UInt64 = 2, fence: UInt64 = 5, owner: String = "w") -> Jo
         id: JobID(high: 1, low: low), board: "b", name: "n", details: [], priority: .normal,
         createdOn: JobTimestamp(milliseconds: 1), position: 1, state: .claimed, lastModified: JobTimestamp(milliseconds: 1),
         owner: owner, fence: fence, leaseUntil: JobTimestamp(milliseconds: 2))
-    (job.ownerSeesRaces, job.ownerKnowsAttempts) = (true, true)
+    job.ownerSeesRaces = true
+    job.ownerKnowsAttempts = true
     return job
 }

@@ -8,7 +8,8 @@ import WireFormat
     private let harness = ClientHarness { $0.pings = true }
 
     private func hear(_ harness: ClientHarness, leader: String, term: UInt64) -> Actions<Int> {
-        let (connection, hello) = (harness.connection, ClientHello(cluster: "test", node: 2, leader: leader, term: term))
+        let connection = harness.connection
+        let hello = ClientHello(cluster: "test", node: 2, leader: leader, term: term)
         return harness.play { $0.heard(hello, about: connection, now: $1, actions: &$2) }
     }
 

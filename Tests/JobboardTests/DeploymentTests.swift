@@ -8,7 +8,7 @@ import WireFormat
     private typealias Context = JobboardWorker.Context
 
     enum Change: String, CaseIterable {
-        case kind = "recorded as a value"
+        case kind = "recorded as a step"
         case type = "can't decode the result of step"
         case list = "has called 2 children"
         case childType = "can't decode the result of child"
@@ -146,7 +146,8 @@ import WireFormat
     }
 
     @Test func `a fan-out is no misfit if only its earlier parts are passed`() async throws {
-        let (id, children) = (try await bench.post(), try TimelineBench.children(1...3))
+        let id = try await bench.post()
+        let children = try TimelineBench.children(1...3)
         let others = JobboardWorker(board: board, name: "c")
         others.register("child", Int.self) { (_: Int, _: Context) in }
         _ = try await board.claim(id, worker: "v")

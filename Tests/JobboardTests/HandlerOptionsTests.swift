@@ -179,8 +179,10 @@ import Testing
 
     @Test func `outcomes that are too large to save don't keep other jobs from running`() async throws {
         let large = Array("\"\(String(repeating: "x", count: 550_000))\"".utf8)
-        var (next, other) = (NewJob("b", detailsJSON: large), NewJob(name: "b"))
-        (next.group, other.group) = ("full", "full")
+        var next = NewJob("b", detailsJSON: large)
+        var other = NewJob(name: "b")
+        next.group = "full"
+        other.group = "full"
         try await board.flowControl().setPolicy(GroupPolicy(maxJobs: 1), for: "full")
         try await board.post(other)
         let ids = [try await post(), try await post(), try await post()]
@@ -263,7 +265,8 @@ import Testing
 
     private static func keyed(_ conflict: KeyConflict) -> NewJob {
         var job = NewJob(name: "b")
-        (job.key, job.onConflict) = ("k", conflict)
+        job.key = "k"
+        job.onConflict = conflict
         return job
     }
 

@@ -43,7 +43,8 @@ import WireFormat
 
     @Test func `one key has one effect, from any client and after a fail-over`() async throws {
         let cluster = JobboardTestCluster()
-        let (first, second) = (cluster.makeClient(board: "b"), cluster.makeClient(board: "b"))
+        let first = cluster.makeClient(board: "b")
+        let second = cluster.makeClient(board: "b")
         try await cluster.clock.passing {
             let posted = try await first.withIdempotencyKey("order-1").post(NewJob("invoice"))
             cluster.killLeader()

@@ -51,7 +51,8 @@ import Testing
     }
 
     @Test func `an attempt in the same run gets the outcomes of the steps inside the last one`() async throws {
-        let (id, gate) = (try await bench.post(), TimelineBench.Gate())
+        let id = try await bench.post()
+        let gate = TimelineBench.Gate()
         let worker = bench.worker { (context: Context) in
             async let slow: Void = context.step("slow") { await gate.pass() }
             try await gate.reached()
@@ -73,7 +74,8 @@ import Testing
     }
 
     @Test func `a restore doesn't wait for a cancelled run that has ended without steps`() async throws {
-        let (id, gate) = (try await bench.post(hasHook: false), TimelineBench.Gate())
+        let id = try await bench.post(hasHook: false)
+        let gate = TimelineBench.Gate()
         let worker = bench.worker { (_: Context) in await gate.pass() }
         let running = Task { try await worker.run() }
         try await gate.reached()

@@ -62,7 +62,8 @@ import Testing
         async throws
     {
         let cluster = JobboardTestCluster()
-        let (client, other) = (cluster.makeClient(), cluster.makeClient())
+        let client = cluster.makeClient()
+        let other = cluster.makeClient()
         try await cluster.clock.passing {
             let id = try await client.post("a", details: 1).job.id
             let session = try await client.openSession(worker: "host", ttl: .seconds(30))

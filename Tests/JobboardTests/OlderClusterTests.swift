@@ -22,6 +22,16 @@ import WireFormat
         #expect(client.greet(leader: client.node).sends.count == 1)
     }
 
+    @Test(arguments: [false, true]) func `only a node that can decode it gets an explicit same`(isNew: Bool) throws {
+        let client = ClientHarness()
+        client.knowsFormatSeven = isNew
+        var job = NewJob(id: JobID(high: 1, low: 2), name: "erase")
+        job.key = "k"
+        job.onConflict = .same
+        let sent = try client.open(1, .write(.post(board: "b", jobs: [job])))
+        #expect(sent.command?.command.facts.newJobs.map(\.chosenConflict) == [isNew ? .same : nil])
+    }
+
     @Test func `an older node can still be asked about itself`() {
         let client = ClientHarness { $0.followsLeader = false }
         client.knowsAttempts = false

@@ -45,6 +45,7 @@ private struct TranscriptRun {
     private var branchNames = ["main"]
     private var blocked: [Blocked] = []
     private var halted: [Int: (request: Replay.WaitRequest, wait: SuspensionPlan.Wait)] = [:]
+    private var inner: Set<String> = []
     private var said: [String] = []
 
     init(_ job: TranscriptJob) {
@@ -73,6 +74,9 @@ private struct TranscriptRun {
             try replay.requestContinuation(from: origin)
             enter()
             unwind(replay.gate.halt(.continuing(details: [])))
+        case "return":
+            replay.checkCompletion()
+            said.append(replay.ending == nil ? "consume" : "hold")
         case "branch":
             if !branchNames.contains(name) { branchNames.append(name) }
             branch = branchNames.firstIndex(of: name)!
@@ -103,14 +107,21 @@ private struct TranscriptRun {
         switch try replay.step(name, from: origin) {
         case .replay(let json): said.append("replay \(name) value=\(json.text)")
         case .failed: said.append("replay \(name) error=kept")
-        case .run where replay.unaskedStep(before: [name], from: origin) != nil:
+        case .run where origin.isInsideStep:
+            inner.insert(name)
+            run(name, after: replay.marks(ofInner: name))
+        case .run where replay.obstacle(before: [name], from: origin) != nil:
             blocked.append(.step(name, origin))
             said.append("wait \(name)")
         case .run: run(name)
         }
     }
 
-    private mutating func run(_ name: String) {
+    private mutating func run(_ name: String) { run(name, after: replay.isNew(name) ? replay.marks() : []) }
+
+    private mutating func run(_ name: String, after marks: [NewStep]) {
+        said += job.record(marks)
+        replay.recorded(marks: marks)
         enter()
         replay.beginWork()
         said.append("run \(name)")
@@ -121,9 +132,9 @@ private struct TranscriptRun {
         blocked = []
         for request in requests {
             let (names, origin) = request.new
-            if isIdle { try replay.checkUnasked(before: names, from: origin) }
+            if isIdle, let reason = replay.obstacle(before: names, from: origin) { throw replay.mismatch(reason) }
             switch request {
-            case _ where replay.unaskedStep(before: names, from: origin) != nil: blocked.append(request)
+            case _ where replay.obstacle(before: names, from: origin) != nil: blocked.append(request)
             case .step(let name, _): run(name)
             case .wait(let request, let wait): _ = try halt(request, for: wait)
             }
@@ -131,6 +142,7 @@ private struct TranscriptRun {
     }
 
     private mutating func end(_ name: String, result: [UInt8]?) {
+        if result == nil, inner.contains(name) { said += job.record(replay.marks(ofInner: name, hasFailed: true)) }
         said += job.record([NewStep(name, result.map { .value($0) } ?? .error([]))])
         replay.endWork()
         if result == nil { replay.failed(step: name) }
@@ -158,7 +170,7 @@ private struct TranscriptRun {
 
     private mutating func settle(_ request: Replay.WaitRequest) throws {
         let wait = try replay.begin(request)
-        if replay.unaskedStep(before: wait.new.map(\.name), from: request.origin) != nil {
+        if replay.obstacle(before: wait.new.map(\.name), from: request.origin) != nil {
             blocked.append(.wait(request, wait))
         } else if try !halt(request, for: wait) {
             return
@@ -170,7 +182,7 @@ private struct TranscriptRun {
     private mutating func halt(_ request: Replay.WaitRequest, for wait: SuspensionPlan.Wait) throws -> Bool {
         if !replay.isSettled(wait), try replay.admit(wait) { recordAndRead([wait]) }
         if replay.isSettled(wait) {
-            try sayOutcome(of: request)
+            sayOutcome(of: request)
             return false
         }
         enter()
@@ -178,17 +190,9 @@ private struct TranscriptRun {
         return true
     }
 
-    private mutating func sayOutcome(of request: Replay.WaitRequest) throws {
-        let outcome = try replay.outcome(of: request)
-        let values = outcome.steps.map(\.value.text).filter { !$0.isEmpty }
-        var words = ["replay"] + outcome.steps.map(\.name)
-        if let failed = outcome.failed {
-            words.append(failed.kind == .child ? "error=child_failed" : "error=timed_out")
-        } else {
-            if request.isRace { words.append("index=\(outcome.index)") }
-            if !values.isEmpty { words.append("value=" + values.joined(separator: ",")) }
-        }
-        said.append(words.joined(separator: " "))
+    private mutating func sayOutcome(of request: Replay.WaitRequest) {
+        let outcome = replay.outcome(of: request)
+        said.append(TranscriptJob.answer(replaying: outcome.steps, index: request.isRace ? outcome.index : nil))
     }
 
     private mutating func recordAndRead(_ waits: [SuspensionPlan.Wait]) {
@@ -204,7 +208,7 @@ private struct TranscriptRun {
         recordAndRead(replay.watchedWaits)
         for ticket in replay.releaseSettledWaits(time: time) {
             let request = try resume(ticket, as: .released).request
-            try sayOutcome(of: request)
+            sayOutcome(of: request)
         }
     }
 
@@ -232,7 +236,7 @@ private struct TranscriptRun {
 }
 
 extension [UInt8] {
-    fileprivate var text: String { String(decoding: self, as: UTF8.self) }
+    var text: String { String(decoding: self, as: UTF8.self) }
 }
 
 extension Replay.Refusal {
@@ -251,7 +255,6 @@ extension Replay.Warning.Subject {
     fileprivate var word: String {
         switch self {
         case .otherChild: "other_child"
-        case .olderCode: "older_code"
         case .cancelledWait: "cancelled"
         case .unreadSignal: "unread"
         }

@@ -12,7 +12,8 @@ import WireFormat
         let other = try await FakeNode.start()
         let node = try await FakeNode.start(members: [other.address])
         let client = try JobboardClient(nodes: [node.address], board: "b")
-        var (requests, others) = (node.requests.makeAsyncIterator(), other.requests.makeAsyncIterator())
+        var requests = node.requests.makeAsyncIterator()
+        var others = other.requests.makeAsyncIterator()
         var job = claimedJob()
         job.state = .complete
         let id = job.id

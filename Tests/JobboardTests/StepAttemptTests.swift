@@ -66,7 +66,8 @@ import Testing
     }
 
     @Test func `a restore reopens the steps that failed together, but not one that was refunded`() async throws {
-        let (id, once) = (try await bench.post(hasHook: false), JobboardWorker.StepOptions(attempts: 1))
+        let id = try await bench.post(hasHook: false)
+        let once = JobboardWorker.StepOptions(attempts: 1)
         let worker = bench.worker { (context: Context) in
             try await context.step("pack", options: .init(attempts: 2)) {
                 notes.add("pack")
@@ -86,8 +87,9 @@ import Testing
         await #expect(throws: JobboardError.self) { try await board.restore(id) }
     }
 
-    @Test func `a step's timeout cancels it, a late result counts, and a step that hangs holds the job`() async throws {
-        let (id, gate) = (try await bench.post(), TimelineBench.Gate())
+    @Test func `a step's timeout cancels it, a late result counts, and one that hangs has an unknown outcome`() async throws {
+        let id = try await bench.post()
+        let gate = TimelineBench.Gate()
         let worker = bench.worker(timeout: .seconds(10)) { (context: Context) in
             do {
                 try await context.step("polite", options: .init(attempts: 1)) {
@@ -98,7 +100,7 @@ import Testing
                 notes.add(failed.type)
             }
             try await context.step("late") { await gate.pass() }
-            try await context.step("stuck") { await gate.pass() }
+            try await context.step("stuck", options: .init(attempts: 1)) { await gate.pass() }
         }
         let running = Task { try await worker.run() }
         for seconds in [11, 69, 70] {
@@ -106,15 +108,17 @@ import Testing
             board.clock.advance(by: .seconds(seconds))
             if seconds < 70 { await gate.open() }
         }
-        let job = try await bench.job(id) { $0.hold != nil || $0.failures > 0 }
+        let job = try await bench.job(id) { $0.state != .claimed }
         running.cancel()
         await gate.open()
         try await running.value
-        #expect(job.steps.map(\.state) == [.failed, .done] && job.failures == 0 && notes.all == ["Timeout"])
+        #expect(job.steps.map(\.state) == [.failed, .done, .failed] && job.failures == 0 && job.hold == nil)
+        #expect(job.steps.last?.value.text.contains("outcome unknown") == true && notes.all == ["Timeout"])
     }
 
     @Test func `the handler's timeout limits the code between steps`() async throws {
-        let (id, gate) = (try await bench.post(), TimelineBench.Gate())
+        let id = try await bench.post()
+        let gate = TimelineBench.Gate()
         let worker = bench.worker(timeout: .seconds(10)) { (context: Context) in
             try await bench.work("a", context)
             await gate.pass()
@@ -187,7 +191,8 @@ import Testing
     }
 
     @Test func `a caller's compensation sees a child that has finished despite the cancel`() async throws {
-        let (id, gate) = (try await bench.post(), TimelineBench.Gate())
+        let id = try await bench.post()
+        let gate = TimelineBench.Gate()
         let worker = bench.worker(child: { context in try await context.step("charge") { await gate.pass() } }) { context in
             try await context.call("pay", try NewJob("child", details: 1))
         }

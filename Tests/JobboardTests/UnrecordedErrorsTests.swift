@@ -132,7 +132,10 @@ import Testing
     @Test(arguments: [false, true])
     func `equal waits stay with the tasks that ran a step before, and otherwise hold the job`(hasSteps: Bool) async throws {
         var waits = [NewStep("approval", .signal("approval")), NewStep("approval#2", .signal("approval"))]
-        if hasSteps { (waits[0].digest, waits[1].digest) = (JobStep.digest(ofName: "b"), JobStep.digest(ofName: "a")) }
+        if hasSteps {
+            waits[0].digest = JobStep.digest(ofName: "b")
+            waits[1].digest = JobStep.digest(ofName: "a")
+        }
         let id = try await post(hasSteps ? ["a", "b"] : [], waits: waits)
         board.skipTime(.seconds(1))
         for value in [1, 2] { try await board.signal(.job(id), "approval", value: value) }

@@ -40,7 +40,9 @@ import Testing
             try Task.checkCancellation()
             await Task.yield()
         }
-        #expect(try await board.job(first).failures > 0)
+        // Without a saved outcome, another attempt would repeat the work.
+        let blocked = try await board.job(first)
+        #expect(bytes > 100_000 ? blocked.state == .trashed : blocked.failures > 0 && blocked.state != .trashed)
         working.cancel()
         try await working.value
     }

@@ -22,7 +22,8 @@ import WireFormat
         _ options: JobboardWorker.Configuration = JobboardWorker.Configuration(), handler: @escaping JobboardWorker.Handler
     ) async throws -> Running {
         var options = options
-        (options.lease, options.checksClaims) = (Self.lease, false)
+        options.lease = Self.lease
+        options.checksClaims = false
         let node = try await FakeNode.start()
         let client = try JobboardClient(nodes: [node.address])
         let worker = JobboardWorker(board: client, name: "w", configuration: options, clock: clock)

@@ -31,7 +31,8 @@ struct WorkflowBench: Sendable {
         configure: (inout JobboardWorker.Configuration) -> Void = { _ in }
     ) {
         var configuration = JobboardWorker.Configuration()
-        (configuration.lease, configuration.otherBoards) = (.seconds(4 * 3600), ["other"])
+        configuration.lease = .seconds(4 * 3600)
+        configuration.otherBoards = ["other"]
         configure(&configuration)
         logger = Logger(label: "bench", factory: { [log] _ in NotingHandler(lines: log) })
         worker = JobboardWorker(

@@ -51,13 +51,24 @@ import Testing
         #expect(try await bench.finish(id).result(as: [Int].self) == [1, 2])
     }
 
-    @Test func `children are recognised in any order, and a stranger takes the step that is left`() async throws {
+    @Test func `children are recognised in any order`() async throws {
+        let id = try await bench.post { (context: Context) -> [Int] in
+            let numbers = context.job.steps.isEmpty ? [1, 2, 3] : [3, 2, 1]
+            return try await context.callAll("part", WorkflowBench.doubles(numbers), as: Int.self)
+        }
+        #expect(try await bench.finish(id).result(as: [Int].self) == [6, 4, 2])
+    }
+
+    @Test func `another child holds the job until that is accepted`() async throws {
         let id = try await bench.post { (context: Context) -> [Int] in
             let numbers = context.job.steps.isEmpty ? [1, 2, 3] : [3, 2, 9]
             return try await context.callAll("part", WorkflowBench.doubles(numbers), as: Int.self)
         }
+        let held = try await bench.working { try await bench.job(id) { $0.hold != nil } }
+        #expect(held.hold?.reason.hasPrefix("step 'part[0]' has called another task") == true)
+        try await board.signal(.job(id), JobStep.acceptedPrefix, json: [])
         #expect(try await bench.finish(id).result(as: [Int].self) == [6, 4, 2])
-        #expect(bench.warnings(with: "matches no recorded child").count == 1)
+        #expect(bench.warnings(with: "matches no recorded child").isEmpty)
     }
 
     @Test(
@@ -191,7 +202,8 @@ import Testing
             throw Wrapped(causes: [])
         }
         var job = try NewJob("flaky", details: 1)
-        (job.maxFailures, job.isMaxFailuresDefault) = (20, true)
+        job.maxFailures = 20
+        job.isMaxFailuresDefault = true
         let id = try await board.post(job).job.id
         try await bench.working { () -> Void in
             for failures in 1...3 {

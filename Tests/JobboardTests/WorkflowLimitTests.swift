@@ -42,7 +42,8 @@ import Testing
 
     @Test func `a recorded step wins over the checkpoint's, and a save leaves it out`() async throws {
         let id = try await bench.post { (context: Context) -> Int in
-            let (old, both) = (try await context.step("old") { 0 }, try await context.step("both") { 0 })
+            let old = try await context.step("old") { 0 }
+            let both = try await context.step("both") { 0 }
             try await context.saveCheckpoint([old, both, try context.job.checkpoint(as: Int.self) ?? 0])
             try await context.waitFor("go")
             return 1
@@ -55,7 +56,8 @@ import Testing
 
     @Test func `a result in the checkpoint wins over an error or a mark, and a save keeps it`() async throws {
         let id = try await bench.post { (context: Context) -> Int in
-            let (failed, marked) = (try await context.step("failed") { 0 }, try await context.step("marked") { 0 })
+            let failed = try await context.step("failed") { 0 }
+            let marked = try await context.step("marked") { 0 }
             try await context.saveCheckpoint([failed, marked])
             try await context.waitFor("go")
             return 1

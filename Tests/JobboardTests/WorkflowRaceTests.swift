@@ -17,7 +17,7 @@ import Testing
             return [one.index, try one.value(as: Int.self), two.index, try two.value(as: Int.self)]
         }
         let done = try await bench.working { () -> Job in
-            let child = try #require(try await bench.suspended(id, at: "reply[0]").steps[2].child)
+            let child = try #require(try await bench.suspended(id, at: "reply[0]").steps.last?.child)
             try await board.signal(.job(id), "no", value: 5)
             try await board.signal(.job(id), "yes", value: 6)
             #expect(try await bench.suspended(id, at: "reply#2").signals.map(\.name) == ["yes"])
@@ -33,13 +33,13 @@ import Testing
         let id = try await bench.post { [notes = bench.notes] (context: Context) -> Int in
             for number in [4, -1] {
                 let winner = try await context.first("part", .signal("never"), .call(NewJob("double", details: number)))
-                if context.job.steps.count == 2 { notes.add("\(try winner.value(as: Int.self))") }
+                if context.job.steps.count(where: { !$0.isMark }) == 2 { notes.add("\(try winner.value(as: Int.self))") }
             }
             return 0
         }
         let ended = try await bench.finish(id)
         #expect(ended.lastFailure?.hasPrefix("child 'part#2[1]'") == true && bench.notes.all == ["8"])
-        #expect(ended.steps.map(\.isUnhandled) == [false, false, false, true])
+        #expect(ended.steps.filter { !$0.isMark }.map(\.isUnhandled) == [false, false, false, true])
     }
 
     @Test func `a loop that continues receives each signal once, and a leftover one is logged`() async throws {
@@ -57,8 +57,7 @@ import Testing
     }
 
     @Test(arguments: [false, true])
-    func `a signal that an abandoned wait has taken comes back when the job continues, or is logged`(continues: Bool) async throws
-    {
+    func `a signal that an unasked wait has taken comes back when the job continues, or holds it`(continues: Bool) async throws {
         let id = try await bench.post { (context: Context) -> Int in
             if try context.job.details(as: Int.self) == 0 { return try await context.waitFor("item", as: Int.self) }
             if continues { try await context.continueWith(0) }
@@ -66,8 +65,8 @@ import Testing
         }
         try await bench.board.prepare(id, steps: [NewStep("item", .signal("item"))])
         try await board.signal(.job(id), "item", value: 3)
-        #expect(try await bench.finish(id).result(as: Int.self) == (continues ? 3 : 0))
-        #expect(bench.warnings(with: "not received").count == (continues ? 0 : 1))
+        let job = try await bench.working { try await bench.job(id) { $0.hold != nil || $0.state == .complete } }
+        #expect(continues ? job.result == Array("3".utf8) : job.hold?.reason.contains("has taken a signal") == true)
     }
 
     @Test(arguments: ["inside a step", "were refused", "needs 1 to 1000 waits"])
@@ -97,13 +96,16 @@ import Testing
         #expect(bench.warnings(with: "version").isEmpty)
     }
 
-    @Test func `code that lacks the job's version is warned of`() async throws {
+    @Test(arguments: ["fax", "mail", ""])
+    func `code that lacks the job's version goes on only along its path`(step: String) async throws {
         let id = try await bench.post { (context: Context) -> Int in
-            try await context.step("fax") {}
+            guard !step.isEmpty else { return 0 }
+            try await context.step(step) {}
             return try await context.step("more") { 1 }
         }
-        try await bench.board.prepare(id, steps: [NewStep("$version:mail", .value(Array("true".utf8)))])
-        #expect(try await bench.finish(id).state == .complete)
-        #expect(bench.warnings(with: "version 'mail'").count == 1)
+        let recorded = [NewStep("$version:mail", .value(Array("true".utf8))), NewStep("mail", .value([]))]
+        try await bench.board.prepare(id, steps: recorded)
+        let job = try await bench.working { try await bench.job(id) { $0.hold != nil || $0.state == .complete } }
+        #expect(job.hold?.reason.contains("version 'mail'") == (step == "mail" ? nil : true))
     }
 }

@@ -128,7 +128,8 @@ import Testing
             return String(repeating: "x", count: size)
         }
         let id = try await bench.post { (context: Context) -> [Int] in
-            let (large, small) = (try NewJob("large", details: 600_000), try NewJob("large", details: 1))
+            let large = try NewJob("large", details: 600_000)
+            let small = try NewJob("large", details: 1)
             return try await context.callAll("part", [large, small, large, large], as: String.self).map(\.utf8.count)
         }
         #expect(try await bench.finish(id).result(as: [Int].self) == [600_000, 1, 600_000, 600_000])
@@ -147,7 +148,7 @@ import Testing
         let done = try await bench.working { () -> Job in
             let failure = try #require(try await bench.ended(id).lastFailure)
             #expect(failure.hasPrefix("child 'part[1]'") && failure.hasSuffix("not yet"))
-            #expect(try await board.steps(of: id).map(\.state) == [.done, .failed, .done])
+            #expect(try await board.steps(of: id).filter { !$0.isMark }.map(\.state) == [.done, .failed, .done])
             try await board.restore(id)
             return try await bench.ended(id)
         }

@@ -19,6 +19,7 @@ Every exported name of the [Go library](Go.md), generated from its doc comments,
 | write workflows and end runs | the [functions](#package-jobboard) that take a handler's context |
 | declare and post jobs | [`Task`](#task), [`Option`](#option), [`JobHandle`](#jobhandle) |
 | run them | [`Worker`](#worker), [`WorkerConfig`](#workerconfig), [`HandlerOption`](#handleroption) |
+| ask a job, and follow its output | [`Request`](#request), [`Entry`](#entry), [`LogLine`](#logline), [`JobHandle`](#jobhandle) |
 | connect, and manage a board | [`Client`](#client), [`Config`](#config), [`JobInfo`](#jobinfo) |
 | handle errors | [`Error`](#error), [`Code`](#code), [`JobError`](#joberror) |
 | post in a database transaction | [package `outbox`](#package-outbox) |
@@ -36,6 +37,7 @@ A name that ends with `?` is optional.
 | read them | [`JobHandle`](#jobhandle), [`Job`](#job) |
 | run them | [`WorkOptions`](#workoptions), [`Handler`](#handler), [`Middleware`](#middleware) |
 | write workflows | [`Run`](#run), [`Wait`](#wait) |
+| talk to a job, and watch it | [`JobRequest`](#jobrequest), [`JobOutput`](#joboutput), [`JobLogger`](#joblogger) |
 | handle errors | [`JobboardError`](#jobboarderror), [`Retry`](#retry), [`Reject`](#reject) |
 | test | [`TestNode`](#testnode), [`TestBoard`](#testboard) |"""
 

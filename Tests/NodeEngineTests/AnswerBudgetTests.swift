@@ -132,7 +132,11 @@ import WireFormat
     }
 
     @Test func `a refusal for want of room names the budget`() throws {
-        var node = try LoneEngine { ($0.limits.jobs, $0.limits.boards, $0.presentedSessions) = (2, 2, 1) }
+        var node = try LoneEngine {
+            $0.limits.jobs = 2
+            $0.limits.boards = 2
+            $0.presentedSessions = 1
+        }
         try node.turn([node.post(board: "a"), node.post(board: "b")])
         _ = node.takeReplies()
         func refusal(_ input: EngineInput) throws -> String {

@@ -11,7 +11,7 @@ import WireFormat
 /// A folder gets the archive's blocks of format 6 only once an older version would refuse it.
 @Suite struct ArchiveChecksumTests {
     /// Writes what waits, and returns the magics of the blocks in the files of finished jobs.
-    private func magics(of service: JournalService, on disk: SimulatedDisk) throws -> [String] {
+    private func magics(of service: ArchiveService, on disk: SimulatedDisk) throws -> [String] {
         _ = service.takeUnsynced()
         let bytes = try disk.list().filter { $0.hasPrefix("finished-0") }.flatMap { disk.contents($0) ?? [] }
         return ["evtb", "evtx"].filter { bytes.firstRange(of: Array($0.utf8)) != nil }
@@ -61,9 +61,11 @@ import WireFormat
         try cluster.finish(0..<5)
         try cluster.raise(to: .six)
         try cluster.finish(5..<10)
-        let (disk, node) = (SimulatedDisk(), cluster.nodes[try #require(cluster.leader)])
-        let service = try JournalService(on: disk, cluster: "test", options: JournalOptions(), finished: JournalOptions())
-        var (state, seen) = (AppliedState(), [DataFormat: [String]]())
+        let disk = SimulatedDisk()
+        let node = cluster.nodes[try #require(cluster.leader)]
+        let service = try ArchiveService(on: disk, cluster: "test", options: ArchiveOptions(), finished: ArchiveOptions())
+        var state = AppliedState()
+        var seen = [DataFormat: [String]]()
         for entry in try node.log.read(from: 1, through: node.engine.state.index, maxBytes: .max) {
             _ = try state.replay(entry, blockDecoder: BlockDecoder { try? BlockCodec.payload(of: $0) })
             state.record(in: service)

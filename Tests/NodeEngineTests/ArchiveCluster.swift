@@ -15,7 +15,7 @@ struct ArchiveCluster {
         var engine: Engine
         let log: EventLog
         let files: SimulatedDisk
-        let service: JournalService
+        let service: ArchiveService
         let details: DetailsService
         /// It neither runs nor gets messages.
         var isDown = false
@@ -26,7 +26,7 @@ struct ArchiveCluster {
         /// What its peers copy for it is lost.
         var losesCopies = false
         /// The work for its files while its disk hangs; nil while that works.
-        var stalledWork: [JournalWork]?
+        var stalledWork: [ArchiveWork]?
         /// The disk hangs at the next search for finished jobs by their ids.
         var stallsAtLookup = false
         var failsToSync = false
@@ -46,30 +46,35 @@ struct ArchiveCluster {
     private var now: UInt64 = 1
     private var inputs: [(node: Int, input: EngineInput)] = []
     private var replies: [UInt64: [Response]] = [:]
-    private var (request, sequence): (UInt64, UInt64) = (0, 0)
+    private var request: UInt64 = 0
+    private var sequence: UInt64 = 0
 
     /// One node for each of the options; nil for one without an archive. Each runs short with 100 KiB left, half of which is its
     /// reserve.
     init(
-        _ options: [JournalOptions?] = Array(repeating: JournalOptions(maxBytes: 1 << 20), count: 3),
+        _ options: [ArchiveOptions?] = Array(repeating: ArchiveOptions(maxBytes: 1 << 20), count: 3),
         format: DataFormat = .newest,
         change: (inout EngineSettings) -> Void = { _ in }
     ) throws {
         let ids = options.indices.map { NodeID(UInt64($0 + 1)) }
         var settings = EngineSettings(
             cluster: "test", clientAddresses: Dictionary(uniqueKeysWithValues: ids.map { ($0, "\($0)") }))
-        (settings.oldestFormat, settings.snapshotBytes, settings.archiveInterval) = (format, 1 << 40, 100)
-        (settings.limits.completedJobs, settings.limits.tombstones, settings.rememberedEvents) = (2, 2, 300)
+        settings.oldestFormat = format
+        settings.snapshotBytes = 1 << 40
+        settings.archiveInterval = 100
+        settings.limits.completedJobs = 2
+        settings.limits.tombstones = 2
+        settings.rememberedEvents = 300
         settings.erasurePause = 0
         change(&settings)
         for (id, options) in zip(ids, options) {
             let files = SimulatedDisk()
-            let service = try JournalService(
-                on: files, cluster: "test", options: options ?? JournalOptions(), finished: options,
+            let service = try ArchiveService(
+                on: files, cluster: "test", options: options ?? ArchiveOptions(), finished: options,
                 reserve: DiskReserve(on: files, DiskBudget(segmentBytes: 25 << 10)))
             let found = try NodeRecovery.open(
                 on: SimulatedDisk(), node: id, voters: ids, settings: settings, options: EventLogOptions(segmentBytes: 1 << 20),
-                emptyLog: .beginning, journal: options == nil ? nil : service, seed: id.rawValue, now: moment)
+                emptyLog: .beginning, archive: options == nil ? nil : service, seed: id.rawValue, now: moment)
             guard case .whole(let node) = found else { throw JobboardError(.unavailable, "an empty disk is damaged") }
             nodes.append(Node(engine: node.engine, log: node.log, files: files, service: service, details: node.details))
             inputs += (ids.map { .peerOffers($0, format) } + [.connectionOpened(1)]).map { (nodes.count - 1, $0) }
@@ -125,7 +130,7 @@ struct ArchiveCluster {
     }
 
     private mutating func carryOut(_ effect: EngineEffect, at node: Int) throws {
-        if case .journal(.read(_, .finished)) = effect { nodes[node].lookups += 1 }
+        if case .archive(.read(_, .finished)) = effect { nodes[node].lookups += 1 }
         switch effect {
         case .persist(let write) where nodes[node].stalledWrites != nil: nodes[node].stalledWrites?.append(write)
         case .persist(let write):
@@ -138,22 +143,23 @@ struct ArchiveCluster {
         case .transfer(let peer, let transfer):
             inputs.append((Int(peer.rawValue) - 1, .transfer(from: nodes[node].engine.replica.id, transfer)))
         case .reply(let client, let response): replies[client.request, default: []].append(response)
-        case .journal(.read(let number, .finished(let search, let range))) where nodes[node].stallsAtLookup:
-            (nodes[node].stallsAtLookup, nodes[node].stalledWork) = (false, [.read(number, .finished(search, range))])
-        case .journal(let work) where nodes[node].stalledWork != nil: nodes[node].stalledWork?.append(work)
-        case .journal(.write(let page)) where nodes[node].dropsPages && !nodes[node].keepsEvents:
-            inputs.append((node, .journal(nodes[node].service.stored(PerPart(events: page.byteCount, finished: 0)))))
-        case .journal(.store(let page)) where nodes[node].dropsPages && !page.positions.isEmpty:
-            inputs.append((node, .journal(nodes[node].service.stored(PerPart(events: 0, finished: page.byteCount)))))
-        case .journal(.sync) where nodes[node].failsToSync, .journal(.tend) where nodes[node].failsToSync:
+        case .archive(.read(let number, .finished(let search, let range))) where nodes[node].stallsAtLookup:
+            nodes[node].stallsAtLookup = false
+            nodes[node].stalledWork = [.read(number, .finished(search, range))]
+        case .archive(let work) where nodes[node].stalledWork != nil: nodes[node].stalledWork?.append(work)
+        case .archive(.write(let page)) where nodes[node].dropsPages && !nodes[node].keepsEvents:
+            inputs.append((node, .archive(nodes[node].service.stored(PerPart(events: page.byteCount, finished: 0)))))
+        case .archive(.store(let page)) where nodes[node].dropsPages && !page.positions.isEmpty:
+            inputs.append((node, .archive(nodes[node].service.stored(PerPart(events: 0, finished: page.byteCount)))))
+        case .archive(.sync) where nodes[node].failsToSync, .archive(.tend) where nodes[node].failsToSync:
             nodes[node].files.failNext(.sync)
-            if case .journal(let work) = effect { inputs.append((node, .journal(nodes[node].service.carryOut(work)))) }
+            if case .archive(let work) = effect { inputs.append((node, .archive(nodes[node].service.carryOut(work)))) }
             nodes[node].files.forgetFailures()
         case .takeSnapshot(_, let last):
             nodes[node].snapshots.append(last.index)
             inputs.append((node, .snapshotTaken(nil, storedBytes: 0)))
-        case .journal(.fill) where nodes[node].losesCopies: inputs.append((node, .journal(.filled(nil))))
-        case .journal(let work): inputs.append((node, .journal(nodes[node].service.carryOut(work))))
+        case .archive(.fill) where nodes[node].losesCopies: inputs.append((node, .archive(.filled(nil))))
+        case .archive(let work): inputs.append((node, .archive(nodes[node].service.carryOut(work))))
         case .details(let work): inputs += try nodes[node].details.carryOut(work).map { (node, .details($0)) }
         case .notice(.archive(.finished, let change)): nodes[node].notices.append(change)
         case .halt(let reason): throw JobboardError(.unavailable, "node \(node + 1) halts: \(reason)")
@@ -169,14 +175,17 @@ struct ArchiveCluster {
     /// The node's disk no longer hangs.
     mutating func resume(_ node: Int) throws {
         for write in nodes[node].stalledWrites.take() ?? [] { try carryOut(.persist(write), at: node) }
-        for work in nodes[node].stalledWork.take() ?? [] { try carryOut(.journal(work), at: node) }
+        for work in nodes[node].stalledWork.take() ?? [] { try carryOut(.archive(work), at: node) }
         try run()
     }
 
     /// Only the nodes that are not listed store what happens in `work`. No hole is filled until `fillHoles`.
     mutating func without(_ others: [Int], _ work: (inout ArchiveCluster) throws -> Void) throws {
         try pass(200)
-        for node in others { (nodes[node].dropsPages, nodes[node].losesCopies) = (true, true) }
+        for node in others {
+            nodes[node].dropsPages = true
+            nodes[node].losesCopies = true
+        }
         try work(&self)
         try pass(200)
         for node in others { nodes[node].dropsPages = false }
@@ -213,6 +222,25 @@ struct ArchiveCluster {
         let outcome = try #require(response.commandOutcome)
         if case .refused(let error) = outcome { throw error }
         return outcome
+    }
+
+    /// Sends a command whose ids a user chose, in a session of its own. Returns the request's number for `answer`.
+    mutating func sendWithChosenIDs(_ command: Command) throws -> UInt64 {
+        try wait { $0.leader != nil }
+        let node = try #require(leader)
+        let session = request + 2
+        _ = try ask(node, .session(local: session, SessionToken(high: 2, low: session), ttlMilliseconds: 60_000, resumed: false))
+        request += 1
+        let call = SessionCommand(session: session, sequence: 1, acknowledgedBelow: 1, command: command)
+        let sending = Sending(term: nodes[node].engine.ledTerm, chosenIDs: command.chosenIDs)
+        try give(.request(ClientReference(connection: 1, request: request), .write(call, sending)), to: node)
+        return request
+    }
+
+    mutating func answer(_ request: UInt64) throws -> Response {
+        try wait { $0.replies[request] != nil }
+        let answers = replies.removeValue(forKey: request)
+        return try #require(answers?.first)
     }
 
     /// Repeats an operator's request as the command does, for ten seconds. Throws a refusal.
@@ -279,22 +307,23 @@ struct ArchiveCluster {
 
     /// The same without those that wait in memory.
     func storedInFiles(_ numbers: Range<Int>, at node: Int) throws -> [Int] {
-        let files = EventJournal(
+        let files = ArchiveFiles(
             on: nodes[node].files.copy(), cluster: BlockCodec.clusterTag("test"), options: Self.finishedFiles)
         try files.open()
         var bytes: [UInt8] = []
-        for range in files.held.ranges {
+        for range in files.readable.ranges {
             var position = range.lowerBound
             while position < range.upperBound, let block = try files.block(at: position) {
-                (bytes, position) = (bytes + block.payload, block.end)
+                bytes = bytes + block.payload
+                position = block.end
             }
         }
         let words = Set(bytes.split(separator: 32).map { String(decoding: $0, as: UTF8.self) })
         return numbers.filter { words.contains("\($0)") }
     }
 
-    private static var finishedFiles: JournalOptions {
-        var options = JournalOptions()
+    private static var finishedFiles: ArchiveOptions {
+        var options = ArchiveOptions()
         options.kind = .finished
         return options
     }

@@ -10,7 +10,7 @@ import WireFormat
 
 /// Slow, failing and full disks cost no result that another node could keep.
 @Suite struct ArchiveDiskTests {
-    private static let roomy = JournalOptions(maxBytes: 1 << 20)
+    private static let roomy = ArchiveOptions(maxBytes: 1 << 20)
 
     private func snapshot(_ cluster: inout ArchiveCluster) throws {
         #expect(try cluster.maintain(.snapshot, at: try #require(cluster.leader)))
@@ -18,7 +18,10 @@ import WireFormat
     }
 
     @Test func `a burst far beyond the queue is kept while all disks hang`() throws {
-        var cluster = try ArchiveCluster { ($0.archiveQueueBytes, $0.archiveOverflowBytes) = (1000, 8000) }
+        var cluster = try ArchiveCluster {
+            $0.archiveQueueBytes = 1000
+            $0.archiveOverflowBytes = 8000
+        }
         for number in 0..<40 {
             try cluster.post(number) { $0.details = Array("\"\(String(repeating: "x", count: 5000))\"".utf8) }
         }
@@ -72,7 +75,7 @@ import WireFormat
     }
 
     @Test func `the log is kept for the archive, however short of space it is`() throws {
-        var cluster = try ArchiveCluster([JournalOptions()])
+        var cluster = try ArchiveCluster([ArchiveOptions()])
         cluster.nodes[0].failsToSync = true
         try cluster.finish(0..<10)
         try snapshot(&cluster)
@@ -87,16 +90,15 @@ import WireFormat
     }
 
     @Test func `jobs that a disk fails to write are served from memory, and written later`() throws {
-        var cluster = try ArchiveCluster([JournalOptions()])
+        var cluster = try ArchiveCluster([ArchiveOptions()])
         try cluster.finish(0..<10)
         try cluster.pass(50)
         cluster.nodes[0].files.failNext(.write)
         cluster.nodes[0].service.finished?.flush()
-        let (held, search) = (
-            cluster.nodes[0].service.held(.finished), FinishedSearch(board: nil, keys: [.job(.init(id: ArchiveCluster.id(3)))])
-        )
+        let readable = cluster.nodes[0].service.readable(.finished)
+        let search = FinishedSearch(board: nil, keys: [.job(.init(id: ArchiveCluster.id(3)))])
         guard case .finished(let found, _, _) = cluster.nodes[0].service.answer(.finished(search, SearchRange(1..<31))) else {
-            throw JobboardError(.notFound, "the node holds only \(held)")
+            throw JobboardError(.notFound, "the node holds only \(readable)")
         }
         #expect(try found[0] != nil && cluster.storedInFiles(0..<10, at: 0).isEmpty)
         try cluster.pass(200)
@@ -116,11 +118,11 @@ import WireFormat
         #expect(try cluster.stored(0..<100, at: 0).contains(0) == (short == 2))
         #expect(try short == 2 || cluster.stored(0..<100, at: 0).contains(80))
         let status = cluster.nodes[2].engine.status.archive[.finished]
-        #expect(!status.isClusterShort && (status.details?.underReplicated ?? 0 > 0) == (short == 2))
+        #expect(!status.isClusterShort && (status.diagnostics?.underReplicated ?? 0 > 0) == (short == 2))
         for node in 0..<short { cluster.nodes[node].files.capacity = .max }
         try cluster.pass(3000)
         #expect(try cluster.stored(0..<100, at: 0) == Array(0..<100))
-        #expect(cluster.nodes[2].engine.status.archive[.finished].details?.underReplicated == 0)
+        #expect(cluster.nodes[2].engine.status.archive[.finished].diagnostics?.underReplicated == 0)
     }
 
     @Test(arguments: [1, 3]) func `if no node has room, results draw on the reserve and none is lost`(count: Int) throws {
@@ -138,14 +140,14 @@ import WireFormat
     }
 
     @Test func `writes go on when the only node with room has retired what the others can't write`() throws {
-        var cluster = try ArchiveCluster([Self.roomy, Self.roomy, JournalOptions(maxBytes: 32 << 10)]) {
+        var cluster = try ArchiveCluster([Self.roomy, Self.roomy, ArchiveOptions(maxBytes: 32 << 10)]) {
             $0.archiveQueueBytes = 40_000
         }
         for node in 0..<2 { cluster.nodes[node].files.capacity = 0 }
         try cluster.finish(0..<60, padding: 1000)
         try cluster.pass(2000)
         try cluster.finish(60..<70)
-        #expect(cluster.nodes.allSatisfy { !$0.engine.archive.holdsBackWrites })
+        #expect(cluster.nodes.allSatisfy { !$0.engine.archive.refusesWrites })
     }
 
     @Test func `a node without any space finishes an erasure while jobs keep ending`() throws {
@@ -165,7 +167,7 @@ import WireFormat
     }
 
     @Test func `a loss is reported again if it grows after it was acknowledged`() throws {
-        var cluster = try ArchiveCluster([JournalOptions()])
+        var cluster = try ArchiveCluster([ArchiveOptions()])
         for round in 0..<2 {
             try cluster.finish(10 * round..<10 * round + 5)
             try cluster.without([0]) { try $0.finish(10 * round + 5..<10 * round + 10) }

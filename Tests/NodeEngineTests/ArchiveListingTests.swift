@@ -11,7 +11,8 @@ import WireFormat
     private func pages(_ filter: String, limit: Int = 1000, at node: Int = 0, _ cluster: inout ArchiveCluster) throws
         -> [[Int]]
     {
-        var (query, pages) = (JobsQuery(board: "default", filter: try JobFilter(filter), limit: limit), [[Int]]())
+        var query = JobsQuery(board: "default", filter: try JobFilter(filter), limit: limit)
+        var pages = [[Int]]()
         query.isStored = true
         repeat {
             let response = try cluster.ask(node, .read(.jobs(query), fresh: true))
@@ -42,7 +43,7 @@ import WireFormat
     }
 
     @Test func `a page of large jobs ends early, and the next one continues there`() throws {
-        var cluster = try ArchiveCluster([JournalOptions()])
+        var cluster = try ArchiveCluster([ArchiveOptions()])
         try cluster.finish(0..<40, padding: 60_000)
         let found = try pages("", &cluster)
         #expect(found.count == 3 && found.flatMap(\.self) == (0..<40).reversed())
@@ -50,14 +51,15 @@ import WireFormat
 
     @Test func `a list fails rather than leave out what only a silent node has`() throws {
         var cluster = try ArchiveCluster()
-        let (holder, other) = (cluster.followers[0], cluster.followers[1])
+        let holder = cluster.followers[0]
+        let other = cluster.followers[1]
         try cluster.without([0, 1, 2].filter { $0 != holder }) { try $0.finish(0..<5) }
         cluster.nodes[holder].isDown = true
         #expect(#expect(throws: JobboardError.self) { try pages("", at: other, &cluster) }?.code == .unavailable)
     }
 
     @Test func `other states are refused`() throws {
-        var cluster = try ArchiveCluster([JournalOptions()])
+        var cluster = try ArchiveCluster([ArchiveOptions()])
         #expect(#expect(throws: JobboardError.self) { try pages("state=trashed", &cluster) }?.code == .invalidArgument)
     }
 }

@@ -22,7 +22,8 @@ import WireFormat
 
     @Test func `an operator can declare lost what only a silent node has, until that returns`() throws {
         var cluster = try ArchiveCluster()
-        let (leader, holder) = (try #require(cluster.leader), cluster.followers[0])
+        let leader = try #require(cluster.leader)
+        let holder = cluster.followers[0]
         try cluster.without([0, 1, 2].filter { $0 != holder }) { try $0.finish(0..<5) }
         try cluster.finish(5..<10)
         cluster.nodes[holder].isDown = true
@@ -41,7 +42,8 @@ import WireFormat
 
     @Test func `posts and consumes wait while most disks are behind, and claims don't`() throws {
         var cluster = try ArchiveCluster { $0.archiveQueueBytes = 16 << 10 }
-        let (first, second) = (cluster.followers[0], cluster.followers[1])
+        let first = cluster.followers[0]
+        let second = cluster.followers[1]
         let consume = Command.consume(
             ClaimCredential(board: "default", job: ArchiveCluster.id(1), who: "w"), result: nil, followUps: [])
         cluster.nodes[first].stalledWork = []
@@ -55,7 +57,7 @@ import WireFormat
         try cluster.write(.claim(board: "default", job: ArchiveCluster.id(1), who: "w", leaseMilliseconds: nil))
         #expect(#expect(throws: JobboardError.self) { try cluster.write(consume) }?.code == .overloaded)
         #expect(
-            cluster.nodes[first].notices.contains(.backlog(true)) && cluster.nodes[first].notices.contains(.holdsBackWrites(true))
+            cluster.nodes[first].notices.contains(.backlog(true)) && cluster.nodes[first].notices.contains(.refusesWrites(true))
         )
         try cluster.resume(first)
         try cluster.write(consume)
@@ -89,7 +91,7 @@ import WireFormat
     }
 
     @Test func `an erasure also takes the jobs that a board's settings hide`() throws {
-        var cluster = try ArchiveCluster([JournalOptions()])
+        var cluster = try ArchiveCluster([ArchiveOptions()])
         var settings = BoardSettings()
         settings.keepCompleteFor = .seconds(60)
         try cluster.write(.configure(board: "default", settings, resets: false))
@@ -102,8 +104,9 @@ import WireFormat
     }
 
     @Test func `an erasure drops a damaged block that no node can replace`() throws {
-        var cluster = try ArchiveCluster([JournalOptions()])
-        let (files, service) = (cluster.nodes[0].files, cluster.nodes[0].service)
+        var cluster = try ArchiveCluster([ArchiveOptions()])
+        let files = cluster.nodes[0].files
+        let service = cluster.nodes[0].service
         for numbers in [0..<5, 5..<10] {
             try cluster.finish(numbers)
             try cluster.pass(200)

@@ -10,7 +10,8 @@ import WireFormat
 
 /// Purges and retention delete what they should, and nothing else.
 @Suite struct ArchivePurgeTests {
-    private static let (small, large) = (JournalOptions(maxBytes: 32 << 10), JournalOptions(maxBytes: 1 << 20))
+    private static let small = ArchiveOptions(maxBytes: 32 << 10)
+    private static let large = ArchiveOptions(maxBytes: 1 << 20)
     private static let day: UInt64 = 86_400_000
 
     private func purge(_ numbers: some Sequence<Int>, _ cluster: inout ArchiveCluster) throws {
@@ -22,7 +23,8 @@ import WireFormat
         var cluster = try ArchiveCluster([Self.small, Self.small, Self.large]) { $0.limits.listedPurges = count }
         try cluster.finish(0..<10)
         try cluster.pass(200)
-        (cluster.nodes[2].isDown, cluster.nodes[2].dropsPages) = (true, true)
+        cluster.nodes[2].isDown = true
+        cluster.nodes[2].dropsPages = true
         try cluster.pass(2000)
         try purge(0..<6, &cluster)
         try cluster.finish(10..<100, padding: 1000)
@@ -50,14 +52,15 @@ import WireFormat
         try cluster.pass(5000)
         #expect(try Set(cluster.stored(0..<10, at: 2)).isSuperset(of: 6..<10))
         #expect(#expect(throws: JobboardError.self) { try cluster.erase(at: 2) }?.code == MaintenanceStep.refused)
-        let (lost, leader) = (try #require(cluster.plan(.finished)).lost, try #require(cluster.leader))
+        let lost = try #require(cluster.plan(.finished)).lost
+        let leader = try #require(cluster.leader)
         #expect(try cluster.maintain(.acknowledgeLoss(.finished, lost), at: leader))
         try cluster.pass(200)
         #expect(try cluster.erase(at: 2) && cluster.stored(0..<10, at: 2).isEmpty)
     }
 
     @Test func `steady purges rewrite a file once in the stated time, and an operator's request at once`() throws {
-        var cluster = try ArchiveCluster([JournalOptions()]) { $0.erasurePause = 60_000 }
+        var cluster = try ArchiveCluster([ArchiveOptions()]) { $0.erasurePause = 60_000 }
         try cluster.finish(0..<60, padding: 1000)
         let files = try #require(cluster.nodes[0].service.files(of: .finished))
         for number in 0..<40 {
@@ -73,7 +76,7 @@ import WireFormat
     }
 
     @Test func `a purge by filter spares a run that ends while the leader looks for the earlier one`() throws {
-        var cluster = try ArchiveCluster([JournalOptions()])
+        var cluster = try ArchiveCluster([ArchiveOptions()])
         try cluster.finish(0..<5, group: "old")
         try cluster.finish(5..<10)
         try cluster.pass(200)
@@ -90,17 +93,17 @@ import WireFormat
 
     @Test func `an erasure takes the bytes behind a damaged header at the end of a file`() throws {
         let disk = SimulatedDisk()
-        let journal = EventJournal(on: disk, cluster: 1, options: JournalOptions())
+        let archive = ArchiveFiles(on: disk, cluster: 1, options: ArchiveOptions())
         let secret = (0..<64).map { UInt8(truncatingIfNeeded: $0 * 37) }
-        try journal.append(JournalBlock(first: 1, count: 5, time: 1, payload: [1]))
+        try archive.append(ArchiveBlock(first: 1, count: 5, time: 1, payload: [1]))
         let end = UInt64(try #require(disk.contents("events-00000001")).count)
-        try journal.append(JournalBlock(first: 6, count: 5, time: 1, payload: secret))
+        try archive.append(ArchiveBlock(first: 6, count: 5, time: 1, payload: secret))
         disk.kill()
         disk.flipBit(0, ofByte: end, in: "events-00000001")
-        let again = EventJournal(on: disk, cluster: 1, options: JournalOptions())
+        let again = ArchiveFiles(on: disk, cluster: 1, options: ArchiveOptions())
         try again.open()
         #expect(again.hasSurplus && disk.contents("events-00000001")?.firstRange(of: secret) != nil)
-        #expect(try again.dropDamage(in: RangeSet()) && !again.hasSurplus && again.held == RangeSet(1..<6))
+        #expect(try again.dropDamage(in: RangeSet()) && !again.hasSurplus && again.readable == RangeSet(1..<6))
         #expect(disk.contents("events-00000001")?.firstRange(of: secret) == nil)
     }
 
@@ -123,7 +126,7 @@ import WireFormat
     }
 
     @Test func `old jobs expire after a long pause, although new ones follow them`() throws {
-        var cluster = try ArchiveCluster([JournalOptions(maxAge: Self.day)])
+        var cluster = try ArchiveCluster([ArchiveOptions(maxAge: Self.day)])
         try cluster.finish(0..<10)
         try cluster.pass(100)
         cluster.nodes[0].isDown = true

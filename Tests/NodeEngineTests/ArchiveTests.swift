@@ -9,8 +9,8 @@ import WireFormat
 @testable import NodeEngine
 
 @Suite struct ArchiveTests {
-    private static let small = JournalOptions(maxBytes: 32 << 10)
-    private static let large = JournalOptions(maxBytes: 1 << 20)
+    private static let small = ArchiveOptions(maxBytes: 32 << 10)
+    private static let large = ArchiveOptions(maxBytes: 1 << 20)
 
     private func parents(of number: Int, at node: Int, _ cluster: inout ArchiveCluster) throws -> [Job] {
         let query = FlowQuery.parents(ArchiveCluster.id(number), from: "", limit: 1000)
@@ -118,7 +118,8 @@ import WireFormat
     @Test func `purges hide exactly their jobs and leave all files, also those of a node that missed them`() throws {
         var cluster = try ArchiveCluster()
         try cluster.finish(0..<40, group: "parts", padding: 1000)
-        let (purged, kept) = (Array(stride(from: 1, to: 40, by: 2)), Array(stride(from: 0, to: 40, by: 2)))
+        let purged = Array(stride(from: 1, to: 40, by: 2))
+        let kept = Array(stride(from: 0, to: 40, by: 2))
         try cluster.post(100) { $0.afterGroup = "parts" }
         try cluster.without([2]) { cluster in
             for number in purged { try cluster.write(.purge(board: "default", job: ArchiveCluster.id(number))) }
@@ -170,7 +171,8 @@ import WireFormat
 
     @Test func `a purge by filter takes exactly what its dry run counts, from all nodes' files`() throws {
         var cluster = try ArchiveCluster()
-        let (leader, away) = (try #require(cluster.leader), cluster.followers[0])
+        let leader = try #require(cluster.leader)
+        let away = cluster.followers[0]
         try cluster.finish(0..<150, group: "seven")
         try cluster.without([leader]) { try $0.finish(150..<200, group: "eight") }
         try cluster.without([leader]) { try $0.finish(200..<300, group: "seven") }
@@ -245,7 +247,10 @@ import WireFormat
     @Test func `a parent that was purged from the trash stays gone without its tombstone`() throws {
         var cluster = try ArchiveCluster()
         for number in 0..<5 { try cluster.post(number) { $0.group = "parts" } }
-        try cluster.post(100) { ($0.afterGroup, $0.afterFailed) = ("parts", .run) }
+        try cluster.post(100) {
+            $0.afterGroup = "parts"
+            $0.afterFailed = .run
+        }
         for number in 0..<5 {
             try cluster.write(.cancel(board: "default", job: ArchiveCluster.id(number)))
             try cluster.write(.purge(board: "default", job: ArchiveCluster.id(number)))
@@ -275,7 +280,7 @@ import WireFormat
     }
 
     @Test func `old jobs expire in a quiet cluster`() throws {
-        var cluster = try ArchiveCluster(Array(repeating: JournalOptions(maxAge: 20_000), count: 3))
+        var cluster = try ArchiveCluster(Array(repeating: ArchiveOptions(maxAge: 20_000), count: 3))
         try cluster.finish(0..<10)
         try cluster.pass(100)
         for node in cluster.nodes { node.service.finished?.flush() }

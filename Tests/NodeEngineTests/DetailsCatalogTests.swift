@@ -12,7 +12,8 @@ import Testing
         var open: UInt32 = 1
 
         func check(_ catalog: DetailsCatalog, keys: [UInt64]) throws {
-            let (byKey, byFile) = (Dictionary(grouping: copies, by: \.key), Dictionary(grouping: copies, by: \.file))
+            let byKey = Dictionary(grouping: copies, by: \.key)
+            let byFile = Dictionary(grouping: copies, by: \.file)
             try #require(catalog.count == copies.count && catalog.bytes == sizes.values.reduce(0, +))
             try #require(catalog.files.map(\.number) == sizes.keys.sorted())
             for key in keys {
@@ -20,7 +21,8 @@ import Testing
                 try #require(catalog.copies(of: key) == expected, "key \(key)")
             }
             for file in catalog.files {
-                let (found, expected) = (catalog.copies(inFile: file.number), byFile[file.number, default: []])
+                let found = catalog.copies(inFile: file.number)
+                let expected = byFile[file.number, default: []]
                 try #require(Set(found) == Set(expected) && found.map(\.key) == expected.map(\.key).sorted())
                 try #require(file.bytes == sizes[file.number] && file.isClosed == (file.number != open))
                 try #require(file.recordBytes == expected.reduce(0) { $0 + UInt64($1.size) })
@@ -30,7 +32,9 @@ import Testing
 
     /// With 3 keys, the copies of one fill several pages.
     @Test(arguments: [3, 500, 1 << 40] as [UInt64]) func `it answers like a plain list, whatever is done`(keys: UInt64) throws {
-        var (catalog, model, random) = (DetailsCatalog(), Model(), SplitMix64(seed: keys))
+        var catalog = DetailsCatalog()
+        var model = Model()
+        var random = SplitMix64(seed: keys)
         var most = 0
         func key() -> UInt64 { random.below(50) == 0 ? .max : random.below(keys) }
         for step in 0..<(runsAllTests ? 5000 : 400) {
@@ -77,7 +81,8 @@ import Testing
 
     /// `overlap`: the number of files that take turns with consecutive keys.
     @Test(arguments: [1, 7, 100]) func `a copy takes at most 24 bytes, also once most files are gone`(overlap: Int) {
-        let (files, each) = (100, 300)
+        let files = 100
+        let each = 300
         var catalog = DetailsCatalog()
         for file in 0..<files {
             let first = file / overlap * overlap * each + file % overlap

@@ -10,7 +10,8 @@ import Testing
     private func symptoms(_ change: (inout [HealthReport]) -> Void) -> [Sickness?] {
         var reports = Self.ids.map { id in
             var report = HealthReport(term: 1)
-            (report.isLeader, report.diskDelay) = (id == Self.ids[0], 1)
+            report.isLeader = id == Self.ids[0]
+            report.diskDelay = 1
             report.links = Self.ids.filter { $0 != id }.map(HealthReport.Link.init)
             return report
         }
@@ -33,16 +34,42 @@ import Testing
     @Test func `a disk is slow only beside quicker ones`() {
         #expect(symptoms { $0[0].diskDelay = 400 } == [.slowDisk, nil, nil])
         #expect(symptoms { $0[0].diskDelay = 90 } == [nil, nil, nil])
-        #expect(symptoms { ($0[0].diskDelay, $0[1].diskDelay, $0[2].diskDelay) = (800, 400, 400) } == [nil, nil, nil])
-        #expect(symptoms { ($0[1].diskDelay, $0[2].diskDelay) = (16_000, 16_000) } == [nil, .hungDisk, .hungDisk])
-        #expect(symptoms { ($0[0].diskDelay, $0[1].diskDelay, $0[2].diskDelay) = (6000, 3000, 3000) } == [nil, nil, nil])
+        #expect(
+            symptoms {
+                $0[0].diskDelay = 800
+                $0[1].diskDelay = 400
+                $0[2].diskDelay = 400
+            } == [nil, nil, nil])
+        #expect(
+            symptoms {
+                $0[1].diskDelay = 16_000
+                $0[2].diskDelay = 16_000
+            } == [nil, .hungDisk, .hungDisk])
+        #expect(
+            symptoms {
+                $0[0].diskDelay = 6000
+                $0[1].diskDelay = 3000
+                $0[2].diskDelay = 3000
+            } == [nil, nil, nil])
     }
 
     @Test func `a leader is not sick for doing more than the others`() {
-        #expect(symptoms { ($0[0].diskDelay, $0[0].loopLag) = (400, 200) } == [nil, nil, nil])
-        #expect(symptoms { ($0[0].diskDelay, $0[0].isBusy) = (400, true) } == [nil, nil, nil])
         #expect(
-            symptoms { ($0[0].diskDelay, $0[0].isBusy, $0[0].hasSyncedCommit) = (400, true, false) } == [.slowDisk, nil, nil])
+            symptoms {
+                $0[0].diskDelay = 400
+                $0[0].loopLag = 200
+            } == [nil, nil, nil])
+        #expect(
+            symptoms {
+                $0[0].diskDelay = 400
+                $0[0].isBusy = true
+            } == [nil, nil, nil])
+        #expect(
+            symptoms {
+                $0[0].diskDelay = 400
+                $0[0].isBusy = true
+                $0[0].hasSyncedCommit = false
+            } == [.slowDisk, nil, nil])
         for isBusy in [false, true] {
             let found = symptoms { reports in
                 changeLinks(of: 0, in: &reports) { $0.queueDelay = 80 }
@@ -53,7 +80,12 @@ import Testing
     }
 
     @Test(arguments: [2, nil]) func `loss counts against a node only if the others have none`(node: Int?) {
-        let found = symptoms { changeLinks(of: node, in: &$0) { ($0.recentLosses, $0.losses) = (6, 12) } }
+        let found = symptoms {
+            changeLinks(of: node, in: &$0) {
+                $0.recentLosses = 6
+                $0.losses = 12
+            }
+        }
         #expect(found == [nil, nil, node == nil ? nil : .lossyLink])
     }
 

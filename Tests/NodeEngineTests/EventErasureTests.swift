@@ -39,15 +39,16 @@ import WireFormat
 
     /// The texts with this prefix in a node's memory and in its files of events.
     private func texts(_ prefix: String, at node: Int, _ cluster: ArchiveCluster) throws -> Set<String> {
-        let history = cluster.nodes[node].engine.state.history
+        let history = cluster.nodes[node].engine.state.recentEvents
         var events = history.events(from: history.oldest) ?? []
-        let files = try JournalService(on: cluster.nodes[node].files.copy(), cluster: "test", options: JournalOptions())
-        for range in files.held(.events).ranges {
+        let files = try ArchiveService(on: cluster.nodes[node].files.copy(), cluster: "test", options: ArchiveOptions())
+        for range in files.readable(.events).ranges {
             var position = range.lowerBound
             while case .events(let found, let next) = files.answer(
                 .forward(from: position, end: range.upperBound, board: nil, JobFilter()))
             {
-                (events, position) = (events + found, next)
+                events = events + found
+                position = next
             }
         }
         return Set(events.flatMap { [$0.name, $0.owner, $0.text] }.compactMap(\.self).filter { $0.hasPrefix(prefix) })
@@ -78,7 +79,7 @@ import WireFormat
             let after = try history(of: 0, at: node, &cluster)
             #expect(after.map(\.position) == before.map(\.position) && after.map(\.fence) == before.map(\.fence))
             #expect(after.allSatisfy { $0.textBytes == 0 })
-            let memory = cluster.nodes[node].engine.state.history
+            let memory = cluster.nodes[node].engine.state.recentEvents
             #expect(memory.bytes == memory.events(from: memory.oldest)?.reduce(0) { $0 + $1.byteCount })
         }
     }
@@ -88,7 +89,8 @@ import WireFormat
         try trash(0, "ann", &cluster)
         for (filter, reason) in [("name=ann-name", nil), ("state=trashed", "ann has asked"), ("state=trashed", nil)] {
             var request = BulkRequest(board: "default", filter: try JobFilter(filter), action: .restore)
-            (request.reason, request.worker) = (reason, "operator")
+            request.reason = reason
+            request.worker = "operator"
             try cluster.write(.startBulk(request))
             try cluster.pass(100)
         }
@@ -125,7 +127,8 @@ import WireFormat
         let node = cluster.followers[0]
         try trash(0, "ann", &cluster)
         try addEvents(from: 1000, &cluster)
-        (cluster.nodes[node].dropsPages, cluster.nodes[node].losesCopies) = (true, true)
+        cluster.nodes[node].dropsPages = true
+        cluster.nodes[node].losesCopies = true
         try purge(0, &cluster)
         try addEvents(from: 2000, &cluster)
         cluster.nodes[node].dropsPages = false

@@ -36,7 +36,8 @@ import WireFormat
     }
 
     @Test func `a repeated exchange without an effect is logged, so that a late copy has none under the next leader`() throws {
-        let (disk, token) = (SimulatedDisk(), SessionToken(high: 5, low: 6))
+        let disk = SimulatedDisk()
+        let token = SessionToken(high: 5, low: 6)
         var node = try LoneEngine(on: disk)
         _ = try node.open(token)
         let index = node.engine.state.index
@@ -97,7 +98,10 @@ import WireFormat
 
     /// The leader applies the commands that it has in memory, and all others what they decode.
     @Test func `what the leader has refused is the same in its log`() throws {
-        var node = try LoneEngine { ($0.limits.namesAtOnce, $0.nameRecords) = (1, 1) }
+        var node = try LoneEngine {
+            $0.limits.namesAtOnce = 1
+            $0.nameRecords = 1
+        }
         _ = try node.exchange((1...50).map { Self.post($0) })
         let named = Command.claimNext(ClaimNext(board: "default", who: "w", name: "work"))
         try node.turn([node.write(.exchange([named]))], finishing: false)
@@ -120,7 +124,7 @@ import WireFormat
         if shortage == .disk { try node.turn([.headroom(.reserve)]) }
         if shortage == .archive {
             try node.tick(2000)
-            try node.turn([.journal(.stored(PerPart(all: 0), stuck: PerPart(all: 1 << 30)))])
+            try node.turn([.archive(.stored(PerPart(all: 0), stuck: PerPart(all: 1 << 30)))])
         }
         return node
     }
@@ -184,9 +188,9 @@ import WireFormat
         let first = node.write(.exchange([Self.post(2), Self.next]))
         guard case .request(_, .write(let call, let sending)) = first else { return }
         try node.turn([first])
-        try node.turn([.journal(.stored(PerPart(all: 0), stuck: PerPart(all: 0)))])
+        try node.turn([.archive(.stored(PerPart(all: 0), stuck: PerPart(all: 0)))])
         try node.tick(2000)
-        try #require(!node.engine.archive.holdsBackWrites)
+        try #require(!node.engine.archive.refusesWrites)
         let copy = node.request(1, .write(call, Sending(term: sending.term, isRepeated: true)))
         try node.turn([copy])
         node.diskIsStalled = false
@@ -196,7 +200,10 @@ import WireFormat
     }
 
     @Test(arguments: [false, true]) func `refusals name their budgets`(hasEffect: Bool) throws {
-        var node = try LoneEngine { ($0.limits.jobs, $0.limits.exchangeBytes) = (1, 400) }
+        var node = try LoneEngine {
+            $0.limits.jobs = 1
+            $0.limits.exchangeBytes = 400
+        }
         if !hasEffect { _ = try node.ask(Self.post(1)) }
         let errors = try node.exchange((1...4).map { Self.post($0) }).compactMap(\.refusal)
         #expect(try errors.first == node.ask(Self.post(2)).refusal && errors.first?.message.hasSuffix("(budget jobs)") == true)
@@ -218,7 +225,8 @@ import WireFormat
 
     @Test func `a claim in an exchange never waits, and a parked claim gets the job that it leaves`() throws {
         var node = try LoneEngine()
-        let (parked, waiting) = (node.claim(), node.write(.exchange([Self.next]), wait: 60_000))
+        let parked = node.claim()
+        let waiting = node.write(.exchange([Self.next]), wait: 60_000)
         try node.turn([parked, waiting])
         #expect(try node.outcome(of: waiting) == .exchanged([.claimed([])]))
         #expect(try node.exchange([Self.post(1), Self.next]).flatMap(\.claimedJobs).map(\.id) == [StoringNode.id(1)])
@@ -248,7 +256,8 @@ import WireFormat
 
     @Test func `a caller's session answers a retry on any connection, until it is closed`() throws {
         var node = try LoneEngine()
-        let (token, command) = (SessionToken(high: 5, low: 6), Command.exchange([Self.post(1), Self.next]))
+        let token = SessionToken(high: 5, low: 6)
+        let command = Command.exchange([Self.post(1), Self.next])
         #expect(try node.ask(command, in: token, number: 1).refusal?.isOfRequestSession == true)
         let opened = try node.open(token)
         #expect(try opened.refusal == nil && node.open(token) == opened)
@@ -288,7 +297,8 @@ extension LoneEngine {
             throw JobboardError(.internal, "not a write")
         }
         if token != nil { call = SessionCommand(session: 0, sequence: number, acknowledgedBelow: number, command: command) }
-        (sending.session, sending.isRepeated) = (token, isRepeated)
+        sending.session = token
+        sending.isRepeated = isRepeated
         let input = EngineInput.request(client, .write(call, sending))
         try turn([input])
         return try outcome(of: input)

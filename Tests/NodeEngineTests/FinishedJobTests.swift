@@ -26,7 +26,8 @@ import WireFormat
 
     @Test func `the stored copy has details and checkpoint, in memory or not, until it is purged`() throws {
         var node = try StoringNode()
-        let (id, steps) = (StoringNode.id(100), Array(#"{"$steps":{"a":1}}"#.utf8))
+        let id = StoringNode.id(100)
+        let steps = Array(#"{"$steps":{"a":1}}"#.utf8)
         let claim = ClaimCredential(board: "default", job: id, who: "w")
         func stored() throws -> Response { try node.ask(.read(.flow(board: "default", .stored(id)), fresh: true)) }
         func check(_ state: JobState) throws {
@@ -77,7 +78,8 @@ import WireFormat
         var node = try StoringNode(files: files)
         // Each block is too large to share a file.
         try node.finish(0..<100, padding: 500)
-        let (names, before) = (try node.names(), node.store.reach)
+        let names = try node.names()
+        let before = node.store.reach
         try #require(names.count == 5)
         if isRemoved { try files.remove(names[2]) } else { node.damage(names[2]) }
         let (missing, reach) = try node.reopened(lacking: 0..<100)
@@ -156,7 +158,8 @@ import WireFormat
     @Test func `the oldest jobs give way at the limit of size, and the answer names the setting`() throws {
         var node = try StoringNode(maxBytes: 256 << 10)
         try node.finish(0..<800, padding: 400)
-        let (oldest, missing) = (try node.read(0), try node.missing(600..<800))
+        let oldest = try node.read(0)
+        let missing = try node.missing(600..<800)
         #expect(node.store.bytes <= 256 << 10 && missing.isEmpty)
         #expect(oldest.failure?.message.contains("finished_bytes") == true)
     }

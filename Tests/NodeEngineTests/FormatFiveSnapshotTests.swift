@@ -23,7 +23,10 @@ struct FormatFiveSnapshotTests {
 
     @Test func `a full plan has the second tag 9`() throws {
         var plan = ArchivePlan()
-        (plan.first, plan.lost, plan.acknowledged, plan.erased) = (5, RangeSet(7..<10), RangeSet(8..<9), 300)
+        plan.first = 5
+        plan.lost = RangeSet(7..<10)
+        plan.acknowledged = RangeSet(8..<9)
+        plan.erased = 300
         try check(.result(.archive(.finished, plan)), is: [6, 9, 1, 5, 1, 7, 3, 0, 0, 1, 8, 1, 0xac, 0x02])
     }
 
@@ -43,7 +46,8 @@ struct FormatFiveSnapshotTests {
         var key = SavedKey(
             name: IdempotencyKey.Name(text: ContentDigest(high: 0, low: 1)), content: ContentDigest(high: 0, low: 2),
             applied: JobTimestamp(milliseconds: 1000), outcome: .done)
-        (key.board, key.isAutomatic) = (0x0102_0304, true)
+        key.board = 0x0102_0304
+        key.isAutomatic = true
         let golden: [UInt8] = wide(1) + wide(2) + [0xd0, 0x0f, 7, 4, 3, 2, 1, 1]
         var writer = ByteWriter()
         writer.saved(key)

@@ -33,6 +33,19 @@ import WireFormat
 
     private func claims(_ node: LoneEngine) -> Int { node.engine.state.machine.totals(state: .claimed) }
 
+    @Test func `a session ends once its principal can't log in`() throws {
+        var node = try LoneEngine()
+        try node.turn([.principals([5, 6])])
+        try node.turn([node.write(.openOwningSession(Self.secret, who: "w", ttlMilliseconds: 60_000, principal: 5)), node.post()])
+        try node.turn([node.write(.claimNext(ClaimNext(board: "default", who: "w", session: Self.secret)))])
+        for principals in [[5], nil, [6]] as [Set<UInt64>?] {
+            #expect(claims(node) == 1)
+            try node.turn([.principals(principals)])
+            for _ in 0..<5 { try node.tick() }
+        }
+        #expect(claims(node) == 0)
+    }
+
     @Test func `heartbeats keep a session's claims, and neither they nor silence in between are logged`() throws {
         var node = try claimed()
         let last = node.engine.replica.log.lastIndex
@@ -90,7 +103,10 @@ import WireFormat
     }
 
     @Test func `many sessions end in entries of bounded size`() throws {
-        var node = try LoneEngine { ($0.watchedSessions, $0.claimedJobs) = (10, 8) }
+        var node = try LoneEngine {
+            $0.watchedSessions = 10
+            $0.claimedJobs = 8
+        }
         for number in 1...40 as ClosedRange<UInt64> {
             let secret = SessionKey(high: 8, low: number)
             try node.turn([

@@ -48,7 +48,8 @@ import WireFormat
         var node = try LoneEngine()
         try openOther(&node)
         node.diskIsStalled = true
-        let (first, again) = (own(&node, Self.post), other(&node, Self.post))
+        let first = own(&node, Self.post)
+        let again = other(&node, Self.post)
         try node.turn([first, again])
         #expect(node.takeReplies().isEmpty)
         node.diskIsStalled = false
@@ -62,7 +63,8 @@ import WireFormat
     @Test func `parked claims with one key get the same job at once`() throws {
         var node = try LoneEngine()
         try openOther(&node)
-        let (first, again) = (own(&node, Self.next, wait: 60_000), other(&node, Self.next, wait: 60_000))
+        let first = own(&node, Self.next, wait: 60_000)
+        let again = other(&node, Self.next, wait: 60_000)
         try node.turn([first, again])
         #expect(node.engine.leader.claims.parked.count == 2)
         try node.turn([node.post()])

@@ -10,12 +10,12 @@ import WireFormat
 
 /// An engine that has 300 events in memory, and its journal the others.
 @Suite struct JournalTests {
-    private func journal(_ disk: SimulatedDisk = SimulatedDisk(), maxBytes: UInt64 = 1 << 30) throws -> JournalService {
-        try JournalService(on: disk, cluster: "test", options: JournalOptions(maxBytes: maxBytes))
+    private func archive(_ disk: SimulatedDisk = SimulatedDisk(), maxBytes: UInt64 = 1 << 30) throws -> ArchiveService {
+        try ArchiveService(on: disk, cluster: "test", options: ArchiveOptions(maxBytes: maxBytes))
     }
 
-    private func node(_ journal: JournalService) throws -> LoneEngine {
-        try LoneEngine(journal: journal) { $0.rememberedEvents = 300 }
+    private func node(_ archive: ArchiveService) throws -> LoneEngine {
+        try LoneEngine(archive: archive) { $0.rememberedEvents = 300 }
     }
 
     private func positions(_ replies: [LoneEngine.Reply], of client: ClientReference) -> [UInt64] {
@@ -40,9 +40,9 @@ import WireFormat
     }
 
     @Test func `a watch from the beginning reads the journal and goes on from memory without a gap`() throws {
-        var node = try node(journal())
+        var node = try node(archive())
         try post(5000, to: &node)
-        #expect(node.engine.state.history.oldest == 4701)
+        #expect(node.engine.state.recentEvents.oldest == 4701)
         for start in [JobEvent.Cursor(after: 0), .oldest] {
             let watch = node.request(1, .watch(board: nil, after: start))
             try node.turn([watch])
@@ -61,16 +61,19 @@ import WireFormat
         let disk = SimulatedDisk()
         var budgets = Budgets()
         budgets[.journalQueueBytes] = 20_000
-        let journal = try JournalService(on: disk, cluster: "test", options: JournalOptions(), budgets: budgets)
-        var node = try LoneEngine(journal: journal) { ($0.rememberedEvents, $0.newestFormat) = (300, format) }
+        let archive = try ArchiveService(on: disk, cluster: "test", options: ArchiveOptions(), budgets: budgets)
+        var node = try LoneEngine(archive: archive) {
+            $0.rememberedEvents = 300
+            $0.newestFormat = format
+        }
         try post(1000, to: &node)
         disk.asksUntilScarce = 0
         try post(1000, to: &node)
         disk.asksUntilScarce = nil
         try post(1000, to: &node)
         #expect(
-            (journal.failures > 0) == (format == .three) && (journal.oldest == 1) == (format != .three) && journal.next > 2500)
-        guard case .events(let events, _) = journal.answer(.back(from: 1, limit: 1)) else {
+            (archive.failures > 0) == (format == .three) && (archive.oldest == 1) == (format != .three) && archive.next > 2500)
+        guard case .events(let events, _) = archive.answer(.back(from: 1, limit: 1)) else {
             Issue.record("the first event is gone")
             return
         }
@@ -78,7 +81,7 @@ import WireFormat
     }
 
     @Test func `a few reads run at a time, and the watches take turns`() throws {
-        var node = try node(journal())
+        var node = try node(archive())
         try post(5000, to: &node)
         node.journalIsStalled = true
         let watches = (0..<10).map { _ in node.request(1, .watch(board: nil, after: JobEvent.Cursor(after: 0))) }
@@ -96,7 +99,7 @@ import WireFormat
     }
 
     @Test func `what was read for a client that no longer reads is read again`() throws {
-        var node = try node(journal())
+        var node = try node(archive())
         try post(1000, to: &node)
         try node.turn([.connectionOpened(2)])
         node.journalIsStalled = true
@@ -126,7 +129,7 @@ import WireFormat
     }
 
     @Test func `a history follows the job's events through memory and journal`() throws {
-        var node = try node(journal())
+        var node = try node(archive())
         let job = try extended(&node)
         let whole = node.request(1, .read(.history(HistoryQuery(board: "default", job: job, limit: 100)), fresh: true))
         try node.turn([whole])
@@ -134,7 +137,8 @@ import WireFormat
         #expect(history.isLast && history.events.map(\.kind) == [.posted, .claimed] + Array(repeating: .extended, count: 20))
         #expect(history.events.dropFirst().map(\.previous) == history.events.dropLast().map(\.position))
 
-        var (found, from): ([JobEvent], UInt64?) = ([], nil)
+        var found: [JobEvent] = []
+        var from: UInt64? = nil
         repeat {
             let query = HistoryQuery(board: "default", job: job, from: from, limit: 5)
             let part = node.request(1, .read(.history(query), fresh: true))
@@ -148,7 +152,7 @@ import WireFormat
     }
 
     @Test func `a history refuses what it can't answer`() throws {
-        var node = try node(journal())
+        var node = try node(archive())
         let job = try extended(&node)
         let unknown = JobID(high: 1, low: 1)
         let queries: [(HistoryQuery, JobboardError.Code)] = [
@@ -169,7 +173,7 @@ import WireFormat
     }
 
     @Test func `a limited number of histories wait for the journal`() throws {
-        var node = try LoneEngine(on: SimulatedDisk(), journal: journal()) {
+        var node = try LoneEngine(on: SimulatedDisk(), archive: archive()) {
             $0.rememberedEvents = 300
             $0.journalHistories = 2
         }
@@ -189,7 +193,7 @@ import WireFormat
 
     @Test func `a damaged journal costs old events and nothing else`() throws {
         let disk = SimulatedDisk()
-        let service = try journal(disk)
+        let service = try archive(disk)
         var node = try node(service)
         let job = try extended(&node)
         let file = try #require(try disk.list().first)
@@ -198,7 +202,7 @@ import WireFormat
         try node.turn([watch])
         #expect(error(node.takeReplies(), of: watch.client)?.code == .compacted)
         #expect(service.failures == 1 && service.takeFailure() != nil && service.takeFailure() == nil)
-        try node.turn([.journal(.oldest(service.oldest))])
+        try node.turn([.archive(.oldest(service.oldest))])
         let late = node.request(1, .watch(board: nil, after: JobEvent.Cursor(after: 0)))
         let history = node.request(1, .read(.history(HistoryQuery(board: "default", job: job, limit: 100)), fresh: true))
         try node.turn([late, history])
@@ -215,7 +219,7 @@ import WireFormat
     /// What is asked first is in memory, then in the journal's last file, and at last behind the indexes of other files.
     @Test func `a job that its board has forgotten still has a history`() throws {
         let disk = SimulatedDisk()
-        var node = try node(journal(disk, maxBytes: 2 << 20))
+        var node = try node(archive(disk, maxBytes: 2 << 20))
         try node.turn([node.post("gone"), node.claim("gone")])
         let job = try #require(node.takeReplies().compactMap(\.claimed).first?.first)
         let credential = ClaimCredential(board: "default", job: job.id, who: "w")
@@ -234,10 +238,14 @@ import WireFormat
 
         // Without its indexes, a journal makes them again, some files at a time.
         for name in indexes { try disk.remove(name) }
-        let again = try journal(disk, maxBytes: 2 << 20)
-        var (before, rounds) = (UInt64.max, 0)
-        var answer: JournalAnswer { again.answer(.last(of: job.id, board: "default", SearchRange(1..<before, skipsHoles: true))) }
-        while before > 1, case .unfinished(let position) = answer { (before, rounds) = (position, rounds + 1) }
+        let again = try archive(disk, maxBytes: 2 << 20)
+        var before = UInt64.max
+        var rounds = 0
+        var answer: ArchiveAnswer { again.answer(.last(of: job.id, board: "default", SearchRange(1..<before, skipsHoles: true))) }
+        while before > 1, case .unfinished(let position) = answer {
+            before = position
+            rounds = rounds + 1
+        }
         #expect(rounds > 0)
         guard case .events(let events, _) = answer else {
             Issue.record("the last event is not found")
@@ -248,20 +256,21 @@ import WireFormat
     }
 
     @Test func `a node that starts again continues its journal, and rebuilds a lost one from its log`() throws {
-        let (disk, journalDisk) = (SimulatedDisk(), SimulatedDisk())
+        let disk = SimulatedDisk()
+        let journalDisk = SimulatedDisk()
         do {
-            var node = try LoneEngine(on: disk, journal: journal(journalDisk)) { $0.rememberedEvents = 300 }
+            var node = try LoneEngine(on: disk, archive: archive(journalDisk)) { $0.rememberedEvents = 300 }
             try post(2000, to: &node)
         }
         for losesJournal in [false, true] {
             disk.kill()
             journalDisk.kill()
             if losesJournal { journalDisk.empty() }
-            let service = try journal(journalDisk)
-            var node = try LoneEngine(on: disk, journal: service, { $0.rememberedEvents = 300 }, leads: false)
+            let service = try archive(journalDisk)
+            var node = try LoneEngine(on: disk, archive: service, { $0.rememberedEvents = 300 }, leads: false)
             #expect(service.failures == 0 && service.oldest == 1)
             try node.lead()
-            try node.turn([.connectionOpened(1), .journal(.oldest(service.oldest))])
+            try node.turn([.connectionOpened(1), .archive(.oldest(service.oldest))])
             let watch = node.request(1, .watch(board: nil, after: JobEvent.Cursor(after: 0)))
             try node.turn([watch])
             #expect(positions(node.takeReplies(), of: watch.client) == Array(1...2000))

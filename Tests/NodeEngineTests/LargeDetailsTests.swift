@@ -12,9 +12,9 @@ import WireFormat
 
     private func node(_ change: (inout EngineSettings) -> Void = { _ in }) throws -> LoneEngine {
         try LoneEngine(on: disk) { settings in
-            (settings.details.cacheBytes, settings.details.unwrittenBytes, settings.details.unreadBytes) = (
-                20_000, 30_000, 30_000
-            )
+            settings.details.cacheBytes = 20_000
+            settings.details.unwrittenBytes = 30_000
+            settings.details.unreadBytes = 30_000
             change(&settings)
         }
     }
@@ -78,7 +78,10 @@ import WireFormat
 
     @Test(arguments: [true, false])
     func `large details count against the memory only if the settings say so`(countAsMemory: Bool) throws {
-        var node = try node { ($0.replica.memoryBytes, $0.details.countAsMemory) = (200_000, countAsMemory) }
+        var node = try node {
+            $0.replica.memoryBytes = 200_000
+            $0.details.countAsMemory = countAsMemory
+        }
         let refusal = try (0..<100).compactMap { try post($0, to: &node) }.first
         #expect(countAsMemory ? refusal?.code == .readOnly && refusal?.message.contains("backlog_bytes") == true : refusal == nil)
     }

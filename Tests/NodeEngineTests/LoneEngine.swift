@@ -22,13 +22,13 @@ struct LoneEngine {
     private(set) var replies: [Reply] = []
     private(set) var notices: [Notice] = []
     private(set) var digestsAsked: [AppliedState] = []
-    private let journal: JournalService?
+    private let archive: ArchiveService?
     private let details: DetailsService
     /// The work for the details files while they hang; nil while they work.
     var stalledDetails: [DetailsWork]?
     /// Reads of the journal are not answered while it is stalled.
     var journalIsStalled = false
-    private(set) var journalReads: [(number: UInt64, question: JournalQuestion)] = []
+    private(set) var journalReads: [(number: UInt64, question: ArchiveQuestion)] = []
     var diskIsStalled = false
     private var unwritten: [LogWrite] = []
     /// Its number on every connection.
@@ -39,7 +39,7 @@ struct LoneEngine {
     private var nextRequest: UInt64 = 1 << 32
 
     init(
-        on disk: SimulatedDisk = SimulatedDisk(), journal: JournalService? = nil,
+        on disk: SimulatedDisk = SimulatedDisk(), archive: ArchiveService? = nil,
         _ change: (inout EngineSettings) -> Void = { _ in }, leads: Bool = true
     ) throws {
         var settings = EngineSettings(cluster: "test", clientAddresses: [:])
@@ -47,13 +47,13 @@ struct LoneEngine {
         change(&settings)
         let found = try NodeRecovery.open(
             on: disk, node: NodeID(1), voters: [NodeID(1)], settings: settings,
-            options: EventLogOptions(segmentBytes: 1 << 20), journal: journal, seed: 1,
+            options: EventLogOptions(segmentBytes: 1 << 20), archive: archive, seed: 1,
             now: Moment(monotonic: 0, wall: 1_700_000_000_000))
         guard case .whole(let recovery) = found else { throw JobboardError(.unavailable, "an empty disk is damaged") }
         engine = recovery.engine
         log = recovery.log
         details = recovery.details
-        self.journal = journal
+        self.archive = archive
         guard leads else { return }
         try lead()
         try turn([.connectionOpened(1)])
@@ -135,11 +135,11 @@ struct LoneEngine {
                 case .reply(let client, let response): replies.append(Reply(client: client, response: response))
                 case .notice(let notice): notices.append(notice)
                 case .computeDigest(let state): digestsAsked.append(state)
-                case .journal(.read(let number, let question)): journalReads.append((number, question))
-                case .journal(.tend): break
-                case .journal(let work):
-                    guard let journal else { break }
-                    inputs += [.journal(journal.carryOut(work)), .journal(.oldest(journal.oldest))]
+                case .archive(.read(let number, let question)): journalReads.append((number, question))
+                case .archive(.tend): break
+                case .archive(let work):
+                    guard let archive else { break }
+                    inputs += [.archive(archive.carryOut(work)), .archive(.oldest(archive.oldest))]
                 case .details(.tend): break
                 case .details(let work) where stalledDetails != nil: stalledDetails?.append(work)
                 case .details(let work): inputs += try details.carryOut(work).map { .details($0) }
@@ -152,8 +152,8 @@ struct LoneEngine {
                 unwritten = []
                 inputs.append(.persisted(upTo: last.number))
             }
-            if !journalIsStalled, let journal {
-                for read in journalReads { inputs.append(.journal(.answer(read.number, journal.answer(read.question)))) }
+            if !journalIsStalled, let archive {
+                for read in journalReads { inputs.append(.archive(.answer(read.number, archive.answer(read.question)))) }
                 journalReads = []
             }
             if inputs.isEmpty, !finishing || !engine.hasDeferredWork { return }

@@ -120,12 +120,15 @@ import WireFormat
         var cluster = try cluster(.inMemory)
         var query = JobsQuery(board: "default", filter: JobFilter(), limit: limit)
         query.isStored = true
-        var (jobs, lost) = ([Job](), [LostRange]())
+        var jobs = [Job]()
+        var lost = [LostRange]()
         repeat {
             guard case .jobs(let page) = try cluster.ask(0, .read(.jobs(query), fresh: true)) else {
                 throw JobboardError(.unavailable, "no page")
             }
-            (jobs, lost, query.cursor) = (jobs + page.jobs, lost + page.lostRanges, page.cursor)
+            jobs = jobs + page.jobs
+            lost = lost + page.lostRanges
+            query.cursor = page.cursor
         } while query.cursor != nil
         #expect(try lost == lostRanges(of: cluster))
         #expect(jobs.filter { !$0.mayBeOutdated }.map(\.id) == (20..<30).reversed().map(ArchiveCluster.id))
@@ -134,11 +137,13 @@ import WireFormat
 
     @Test func `a purge and its preview report the lost ranges, and other operations don't`() throws {
         var cluster = try cluster(.inMemory)
-        var (cursor, lost) = (BulkPreview.Cursor?.none, [LostRange]())
+        var cursor = BulkPreview.Cursor?.none
+        var lost = [LostRange]()
         repeat {
             guard case .bulkPreview(let part) = try cluster.ask(0, .read(.bulkPreview(Self.purge, from: cursor), fresh: true))
             else { throw JobboardError(.unavailable, "no preview") }
-            (cursor, lost) = (part.cursor, lost + part.lostRanges)
+            cursor = part.cursor
+            lost = lost + part.lostRanges
         } while cursor != nil
         #expect(try lost == lostRanges(of: cluster))
         try cluster.write(.startBulk(Self.purge))

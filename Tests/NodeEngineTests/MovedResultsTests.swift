@@ -11,7 +11,7 @@ import WireFormat
 /// Results leave a memory of 100 KB for the archive, and clients can't tell.
 @Suite struct MovedResultsTests {
     private func cluster(
-        archive: JournalOptions? = JournalOptions(maxBytes: 8 << 20)
+        archive: ArchiveOptions? = ArchiveOptions(maxBytes: 8 << 20)
     ) throws -> ArchiveCluster {
         try ArchiveCluster(Array(repeating: archive, count: 3)) { settings in
             settings.replica.memoryBytes = 100_000
@@ -73,7 +73,9 @@ import WireFormat
 
     @Test func `lists, waits, previews and repeated posts have the results`() throws {
         var cluster = try crowded()
-        let (follower, first, complete) = (cluster.followers[0], ArchiveCluster.id(0), JobFilter([.state([.complete])]))
+        let follower = cluster.followers[0]
+        let first = ArchiveCluster.id(0)
+        let complete = JobFilter([.state([.complete])])
         let page = try cluster.ask(follower, .read(.jobs(JobsQuery(board: "default", filter: complete, limit: 100)), fresh: true))
         #expect(jobs(in: page).count == 30 && jobs(in: page).allSatisfy { $0.result?.count ?? 0 > 10_000 && !$0.isPartial })
         let ended = try cluster.ask(follower, .waitForEnd(board: "default", job: first, milliseconds: 1000))

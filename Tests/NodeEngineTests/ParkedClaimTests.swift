@@ -80,7 +80,8 @@ import WireFormat
 
     @Test func `a job is offered again if the claim that it woke takes another`() throws {
         var node = try LoneEngine()
-        let (first, second) = (node.claim(), node.claim("work"))
+        let first = node.claim()
+        let second = node.claim("work")
         try node.turn([first, second])
         try node.turn([node.post("work"), node.post("urgent", priority: .high)])
         let served = node.takeReplies().filter { $0.claimed != nil }
@@ -108,7 +109,9 @@ import WireFormat
     @Test func `cancelled claims are answered, closed connections' are not, and neither is served`() throws {
         var node = try LoneEngine()
         try node.turn([.connectionOpened(2)])
-        let (cancelled, gone, kept) = (node.claim(), node.claim(on: 2), node.claim())
+        let cancelled = node.claim()
+        let gone = node.claim(on: 2)
+        let kept = node.claim()
         try node.turn([cancelled, gone, kept])
         try node.turn([node.request(1, .cancel(cancelled.client.request)), .connectionClosed(2)])
         let answer = node.takeReplies()

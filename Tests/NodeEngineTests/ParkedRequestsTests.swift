@@ -23,7 +23,8 @@ import Testing
         let byteCount = parked.byteCount
         #expect(parked.count == 4 && byteCount > 0)
         for request in UInt64(1)...2 {
-            let (first, second) = (parked.cancel(Self.client(1, request)), parked.cancel(Self.client(1, request)))
+            let first = parked.cancel(Self.client(1, request))
+            let second = parked.cancel(Self.client(1, request))
             #expect(first && !second)
         }
         #expect(parked.count == 2 && parked.byteCount == byteCount / 2)

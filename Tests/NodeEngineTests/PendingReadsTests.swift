@@ -16,12 +16,14 @@ import Testing
         var reads = PendingReads()
         _ = add(1, to: &reads)
         let round = reads.startRound() ?? 0
-        let (second, third) = (add(2, to: &reads), add(3, to: &reads))
+        let second = add(2, to: &reads)
+        let third = add(3, to: &reads)
         #expect(second == nil && third == Budget.pendingReads)
         let confirmed = reads.endRound(round) ?? []
         reads.waitForState(at: 5, confirmed)
         reads.checkInvariants(applied: 4)
-        let (early, ready) = (reads.caughtUp(with: 4), reads.caughtUp(with: 5))
+        let early = reads.caughtUp(with: 4)
+        let ready = reads.caughtUp(with: 5)
         #expect(early.isEmpty && reads.hasUnstarted)
         #expect(ready.map(\.client) == [client(1)])
     }

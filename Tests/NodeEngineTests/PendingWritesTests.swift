@@ -42,7 +42,10 @@ import Testing
     }
 
     @Test func `no more is proposed while too many bytes are uncommitted`() {
-        var writes = Self.pending { ($0.batchCommands, $0.waitingBytes) = (1, 1) }
+        var writes = Self.pending {
+            $0.batchCommands = 1
+            $0.waitingBytes = 1
+        }
         add([1, 2], to: &writes)
         #expect(writes.propose(as: 1, term: 1) != nil)
         #expect(writes.propose(as: 2, term: 1) == nil)

@@ -16,7 +16,8 @@ import WireFormat
             let board = "other-\(number % 5)"
             try fan.consume(try fan.postAndClaim(on: board), on: board)
         }
-        let (own, other) = (fan.newJob(), fan.newJob())
+        let own = fan.newJob()
+        let other = fan.newJob()
         let exchange = Command.exchange([.post(board: "heavy", jobs: [own]), .post(board: "new", jobs: [other])])
         guard case .exchanged(let outcomes) = try fan.write(exchange), case .refused(let error) = outcomes[0] else {
             throw JobboardError(.unavailable, "the heavy board may post")
@@ -100,7 +101,8 @@ private struct FanIn {
     init(parts count: Int) throws {
         node = try LoneEngine {
             $0.limits = .withoutFiles
-            ($0.replica.memoryBytes, $0.limits.completedBytes) = (UInt64(Self.limit), Self.limit / 2)
+            $0.replica.memoryBytes = UInt64(Self.limit)
+            $0.limits.completedBytes = Self.limit / 2
         }
         try node.tick()
         for _ in 0..<count { parts.append(try postAndClaim(on: "heavy", group: "parts")) }

@@ -18,7 +18,8 @@ import WireFormat
         var cluster = try ArchiveCluster([nil, nil, nil])
         try cluster.post(0)
         try cluster.pass(200)
-        let (leader, follower) = (try #require(cluster.leader), cluster.followers[0])
+        let leader = try #require(cluster.leader)
+        let follower = cluster.followers[0]
         let last = cluster.nodes[follower].engine.replica.log.lastIndex
         cluster.nodes[follower].isDown = true
         try cluster.post(1)
@@ -29,14 +30,16 @@ import WireFormat
             term: engine.replica.term, previousIndex: last, previousTerm: log.lastTerm, previousDigest: log.lastDigest,
             commit: last + 1, entries: try cluster.nodes[leader].log.read(from: last + 1, through: last + 2, maxBytes: 1 << 20))
         let frame = PeerFrame(from: NodeID(UInt64(leader + 1)), hearsDatagrams: true, message: .appendEntries(append))
-        var (inputs, effects) = ([EngineInput.peer(frame, via: .stream)], [EngineEffect]())
+        var inputs = [EngineInput.peer(frame, via: .stream)]
+        var effects = [EngineEffect]()
         engine.step(taking: &inputs, at: moment, into: &effects)
         write = try #require(effects.compactMap { if case .persist(let write) = $0 { write } else { nil } }.first)
         try #require(engine.replica.commit == last + 1 && engine.state.index == last && engine.hasPostponedApply)
     }
 
     private mutating func turn(_ inputs: EngineInput...) -> [EngineEffect] {
-        var (inputs, effects) = (inputs, [EngineEffect]())
+        var inputs = inputs
+        var effects = [EngineEffect]()
         engine.step(taking: &inputs, at: moment, into: &effects)
         return effects
     }

@@ -43,7 +43,8 @@ import WireFormat
 
     @Test func `with a full queue what was answered before is answered again, and so is a post of jobs that are there`() throws {
         var node = try LoneEngine()
-        let (first, sent) = (largePost(&node), node.engine.ledTerm)
+        let first = largePost(&node)
+        let sent = node.engine.ledTerm
         guard case .request(_, .write(let call, _)) = first else { preconditionFailure("no write") }
         try node.turn([first])
         _ = node.takeReplies()
@@ -70,7 +71,9 @@ import WireFormat
 
     @Test func `parked claims of hostile size that are released together are bounded`() throws {
         var node = try LoneEngine {
-            ($0.waitingBytes, $0.largestCommand, $0.parkedBytes) = (1500, 600, 7 * 520 + 200)
+            $0.waitingBytes = 1500
+            $0.largestCommand = 600
+            $0.parkedBytes = 7 * 520 + 200
         }
         let want = ClaimNext(board: "default", who: String(repeating: "w", count: 250))
         try node.turn((0..<11).map { _ in node.write(.claimNext(want), wait: 60_000) })

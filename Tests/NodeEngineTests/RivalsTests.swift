@@ -14,8 +14,10 @@ struct RivalsTests {
         let history = ClusterHistory(
             cluster: "c", began: began, mark: mark, generation: generation, configuration: index, voters: voters.count)
         var nodeHistory = NodeHistory(history: history, latest: index, voters: voters.map { NodeID($0) })
-        (nodeHistory.hasCommitted, nodeHistory.hasLeader) = (isServing, isServing)
-        (facts.nodeHistory, facts.generation) = (nodeHistory, generation)
+        nodeHistory.hasCommitted = isServing
+        nodeHistory.hasLeader = isServing
+        facts.nodeHistory = nodeHistory
+        facts.generation = generation
         return facts
     }
 
@@ -25,7 +27,8 @@ struct RivalsTests {
         knowsBetter: Bool = false, isAtNewAddress: Bool = false, overruled: Set<String> = [], retired: Set<UInt64> = []
     ) -> [String] {
         var rivals = Rivals(of: NodeID(1))
-        (rivals.overruled, rivals.retired) = (overruled, retired)
+        rivals.overruled = overruled
+        rivals.retired = retired
         var encounter = Rivals.Encounter(isDialled: isDialled, knowsBetter: knowsBetter)
         encounter.isAtNewAddress = isAtNewAddress
         return peers.map { peer in
@@ -81,7 +84,8 @@ struct RivalsTests {
     @Test func `a retired generation stops no node, and stops when it is told`() throws {
         #expect(Self.verdicts(three, meets: restored, isDialled: true, retired: [Self.restore]) == ["rival", "rival"])
         var kept = three
-        (kept.retired, kept.receiverEntry.hasMoved) = ([Self.restore], true)
+        kept.retired = [Self.restore]
+        kept.receiverEntry.hasMoved = true
         #expect(try PeerFacts(kept.extensions) == kept)
         #expect(Self.verdicts(restored, meets: kept, of: [2]) == ["retired"])
         #expect(Self.verdicts(Self.facts([1, 2, 3], generation: Self.restore + 1), meets: kept, of: [2]) == ["rival"])
@@ -104,7 +108,8 @@ struct RivalsTests {
     }
 
     @Test func `one node of a retired cluster can't stop a new single node`() {
-        let (new, retired) = (Self.facts([1], mark: 9, began: 6000), Self.facts([1, 2, 3], isServing: false))
+        let new = Self.facts([1], mark: 9, began: 6000)
+        let retired = Self.facts([1, 2, 3], isServing: false)
         #expect(Self.verdicts(new, meets: retired, knowsBetter: true) == ["rival", "second-cluster"])
     }
 

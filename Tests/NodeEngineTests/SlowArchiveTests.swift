@@ -34,12 +34,12 @@ import WireFormat
         #expect(try cluster.read(0..<10) == ["first"])
         #expect(try refusals(exchange(after: [0, 1], &cluster)) == [nil, nil])
         try cluster.resume(leader)
-        #expect(cluster.nodes[leader].engine.journal.historyCount == 0)
+        #expect(cluster.nodes[leader].engine.archiveRequests.historyCount == 0)
         #expect(try cluster.read(0..<10) == ["first"])
     }
 
     @Test func `the operations of an exchange share a search`() throws {
-        var cluster = try ArchiveCluster([JournalOptions(maxBytes: 1 << 20)])
+        var cluster = try ArchiveCluster([ArchiveOptions(maxBytes: 1 << 20)])
         try cluster.finish(0..<12)
         let before = cluster.nodes[0].lookups
         #expect(try refusals(exchange(after: Array(0..<10) + [77], &cluster)) == Array(repeating: nil, count: 10) + [.notFound])

@@ -26,7 +26,8 @@ import Testing
     }
 
     @Test func `learners can't outvote the only voter`() {
-        let (own, other) = (Self.snapshot(10, 1), Self.snapshot(10, 2))
+        let own = Self.snapshot(10, 1)
+        let other = Self.snapshot(10, 2)
         let learners = [2, 3].map { Configuration.Learner(id: NodeID($0), nonce: 0) }
         let growing = Configuration(voters: [NodeID(1)]).changing(to: [1, 2, 3].map { NodeID($0) }, learners: learners)
         var comparison = SnapshotComparison(own: [own])

@@ -12,7 +12,7 @@ import WireFormat
 @Suite struct SnapshotRoomTests {
     /// Three nodes with ten results, and then a backlog of 800 KB that is only in the log.
     private func backlog() throws -> ArchiveCluster {
-        var cluster = try ArchiveCluster(Array(repeating: JournalOptions(maxBytes: 4 << 20), count: 3)) {
+        var cluster = try ArchiveCluster(Array(repeating: ArchiveOptions(maxBytes: 4 << 20), count: 3)) {
             $0.limits.largeDetailsBytes = .max
             $0.snapshotBytes = 100 << 10
             $0.backlog.bytes = 50 << 10
@@ -68,7 +68,7 @@ import WireFormat
     @Test(arguments: [false, true]) func `a node on its reserve gives up its older snapshot only for an intact one`(
         isCorrupt: Bool
     ) throws {
-        var cluster = try ArchiveCluster([JournalOptions()])
+        var cluster = try ArchiveCluster([ArchiveOptions()])
         try cluster.finish(0..<10)
         var engine = cluster.nodes[0].engine
         let last = try #require(engine.replica.log.summary(at: engine.state.index))
@@ -81,7 +81,7 @@ import WireFormat
     }
 
     @Test func `a node asks for marks until it has the snapshots of two in a row`() {
-        var marks = MissedMarks()
+        var marks = MissedSnapshotMarks()
         func askAfter(marks count: Int, isKept: Bool = true) -> Bool {
             for _ in 0..<count { marks.passed() }
             if isKept { marks.kept() }

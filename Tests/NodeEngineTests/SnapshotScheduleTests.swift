@@ -14,7 +14,8 @@ import Testing
 
     private static func schedule(minimum: UInt64 = 100_000, largeBacklog: Int = 1_000_000) -> SnapshotSchedule {
         var settings = EngineSettings(cluster: "c", clientAddresses: [:])
-        (settings.snapshotBytes, settings.backlog.bytes) = (minimum, largeBacklog)
+        settings.snapshotBytes = minimum
+        settings.backlog.bytes = largeBacklog
         return SnapshotSchedule(settings)
     }
 
@@ -174,7 +175,8 @@ import Testing
         var cluster = try ArchiveCluster()
         try cluster.pass(1000)
         #expect(cluster.nodes.flatMap(\.snapshots).isEmpty)
-        let (leader, peer) = (try #require(cluster.leader), cluster.nodes[cluster.followers[0]].engine.replica.id)
+        let leader = try #require(cluster.leader)
+        let peer = cluster.nodes[cluster.followers[0]].engine.replica.id
         try cluster.give(.transfer(from: peer, .corruptBlock(index: 1, digest: .zero, nil)), to: leader)
         try cluster.wait { $0.nodes.allSatisfy { $0.snapshots.count == 1 } }
     }

@@ -12,16 +12,16 @@ import WireFormat
 struct StoringNode {
     private let log: SimulatedDisk
     private let files: SimulatedDisk
-    let service: JournalService
-    let store: FinishedStore
+    let service: ArchiveService
+    let store: StoredJobs
     var node: LoneEngine
 
     init(
         log: SimulatedDisk = SimulatedDisk(), files: SimulatedDisk = SimulatedDisk(), maxBytes: UInt64 = 1 << 20,
         format: DataFormat = .newest
     ) throws {
-        let finished = JournalOptions(maxBytes: maxBytes)
-        let service = try JournalService(on: files, cluster: "test", options: JournalOptions(), finished: finished)
+        let finished = ArchiveOptions(maxBytes: maxBytes)
+        let service = try ArchiveService(on: files, cluster: "test", options: ArchiveOptions(), finished: finished)
         self.log = log
         self.files = files
         self.service = service
@@ -29,7 +29,11 @@ struct StoringNode {
         let isNew = try log.list().isEmpty
         // After a restart it only reads: its session would repeat the numbers of its requests.
         var node = try LoneEngine(
-            on: log, journal: service, { ($0.limits.completedJobs, $0.newestFormat) = (2, format) }, leads: isNew)
+            on: log, archive: service,
+            {
+                $0.limits.completedJobs = 2
+                $0.newestFormat = format
+            }, leads: isNew)
         try node.lead()
         if !isNew { try node.turn([.connectionOpened(1)]) }
         self.node = node
@@ -141,8 +145,8 @@ struct StoringNode {
     /// Asks the files alone, as a new process finds them. Returns the jobs that they lack.
     func reopened(lacking numbers: Range<Int>) throws -> (missing: [Int], reach: FinishedReach) {
         files.kill()
-        let finished = JournalOptions(maxBytes: 1 << 20)
-        let service = try JournalService(on: files, cluster: "test", options: JournalOptions(), finished: finished)
+        let finished = ArchiveOptions(maxBytes: 1 << 20)
+        let service = try ArchiveService(on: files, cluster: "test", options: ArchiveOptions(), finished: finished)
         let missing = numbers.filter { number in
             let search = FinishedSearch(board: "default", keys: [.job(JobExtras.Dependency(id: Self.id(number)))])
             var before = UInt64.max

@@ -32,7 +32,8 @@ import WireFormat
     }
 
     @Test func `a watch gets the events of an installed snapshot`() throws {
-        var (node, ahead) = (try LoneEngine(), try LoneEngine())
+        var node = try LoneEngine()
+        var ahead = try LoneEngine()
         let watch = node.request(1, .watch(board: nil, after: nil))
         try node.turn([watch])
         for _ in 0..<3 { try ahead.turn([ahead.post()]) }

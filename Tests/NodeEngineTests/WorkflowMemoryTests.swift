@@ -15,7 +15,8 @@ import WireFormat
     init() throws {
         node = try LoneEngine {
             $0.limits = .withoutFiles
-            ($0.replica.memoryBytes, $0.limits.completedBytes) = (UInt64(Self.limit), Self.limit / 50)
+            $0.replica.memoryBytes = UInt64(Self.limit)
+            $0.limits.completedBytes = Self.limit / 50
         }
         try node.tick()
     }

@@ -6,7 +6,8 @@ import WireFormat
 @testable import NodeEngine
 
 @Suite struct WorkflowTests {
-    private static let (board, id) = ("default", StoringNode.id(100))
+    private static let board = "default"
+    private static let id = StoringNode.id(100)
     private static let claim = ClaimCredential(board: board, job: id, who: "w")
     private static let post = Command.post(board: board, jobs: [StoringNode.job(100)])
     private static let signal = Command.workflow(.signal(board: board, to: .job(id), name: "go", value: Array("1".utf8)))
@@ -114,7 +115,8 @@ import WireFormat
     @Test func `children on another board need post and read there, and those on the own board only work`() {
         let child = [NewStep("child", .child(StoringNode.job(1)))]
         func isAllowed(_ roles: AccessRoles, on boards: [String]? = nil, calling board: String) -> Bool {
-            let (grant, command) = (Grant(principal: "p", roles: roles, boards: boards), Self.record(child, childBoard: board))
+            let grant = Grant(principal: "p", roles: roles, boards: boards)
+            let command = Self.record(child, childBoard: board)
             var operations = [command]
             #expect(grant.screen(&operations) == grant.refusal(of: command.accessRule))
             return operations == [command]

@@ -30,7 +30,8 @@ import Transport
         let ends = UnsafeMutablePointer<CInt>.allocate(capacity: 2)
         defer { ends.deallocate() }
         try #require(pipe(ends) == 0)
-        let (input, output) = (ends[0], ends[1])
+        let input = ends[0]
+        let output = ends[1]
         let reader = Reader()
         let channel = try await NIOPipeBootstrap(group: loop)
             .channelInitializer { $0.pipeline.addHandler(reader) }

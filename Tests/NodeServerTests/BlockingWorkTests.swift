@@ -21,7 +21,8 @@ import Testing
 
     @Test func `work that a timer asks for waits once on a busy queue`() {
         let queue = DispatchQueue(label: "test")
-        let (work, runs) = (PeriodicWork(), NIOLockedValueBox(0))
+        let work = PeriodicWork()
+        let runs = NIOLockedValueBox(0)
         for expected in 1...2 {
             queue.suspend()
             for _ in 0..<5 { work.queue(on: queue) { runs.withLockedValue { $0 += 1 } } }

@@ -191,7 +191,8 @@ import WireFormat
         let harness = try ClientHandlerHarness { $0[.unsentBytesPerConnection] = 5000 }
         try harness.greet()
         harness.socket.isStalled = true
-        let (details, time) = ([UInt8](repeating: UInt8(ascii: "7"), count: 1500), JobTimestamp(milliseconds: 1))
+        let details = [UInt8](repeating: UInt8(ascii: "7"), count: 1500)
+        let time = JobTimestamp(milliseconds: 1)
         let job = Job(
             id: .random(), board: "b", name: "a", details: details, priority: .normal, createdOn: time, position: 1,
             state: .complete, lastModified: time)

@@ -25,15 +25,18 @@ import WireFormat
     @Test func `what was closed opens once`() {
         var receiver = seal(2)
         let bytes = letter()
-        let (first, second) = (receiver.open(bytes, agreed: agreed), receiver.open(bytes, agreed: agreed))
+        let first = receiver.open(bytes, agreed: agreed)
+        let second = receiver.open(bytes, agreed: agreed)
         #expect(first == .frame(frame))
         #expect(second == .refused, "a repetition is refused")
         #expect(receiver.refused == 1)
     }
 
     @Test func `a node that requires TLS takes only datagrams under the sender's own key`() throws {
-        var (sender, receiver) = (seal(1), DatagramSeal(secret: nil, cluster: "c", own: NodeID(2), epoch: 1))
-        let (key, other) = (DatagramKey([UInt8](repeating: 1, count: 32)), DatagramKey([UInt8](repeating: 2, count: 32)))
+        var sender = seal(1)
+        var receiver = DatagramSeal(secret: nil, cluster: "c", own: NodeID(2), epoch: 1)
+        let key = DatagramKey([UInt8](repeating: 1, count: 32))
+        let other = DatagramKey([UInt8](repeating: 2, count: 32))
         let bytes = sender.close(frame, to: NodeID(2), key: key) ?? []
         let opened = [(letter(), key), (bytes, nil), (bytes, other), (bytes, key), (bytes, key)].map { bytes, known in
             receiver.open(bytes, agreed: agreed, key: { _ in known })

@@ -20,7 +20,8 @@ import Testing
             while let work = inbox.next() { use(items: work.count) }
             inbox.end()
         }
-        var (queued, overtaken) = (0, 0)
+        var queued = 0
+        var overtaken = 0
         let deadline = ContinuousClock.now + .seconds(60)
         while queued < 300, .now < deadline {
             guard inbox.borrow() else { continue }
@@ -33,7 +34,8 @@ import Testing
         inbox.stopLending()
         #expect(!inbox.borrow())
         inbox.stop()
-        let (finished, overlapped) = (done.load(ordering: .relaxed), overlaps.load(ordering: .relaxed))
+        let finished = done.load(ordering: .relaxed)
+        let overlapped = overlaps.load(ordering: .relaxed)
         #expect(finished == 300 && overlapped == 0 && overtaken == 0)
     }
 }

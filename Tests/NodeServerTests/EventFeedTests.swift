@@ -14,7 +14,7 @@ import Testing
     }
 
     @Test func `each event is passed once, and a gap is announced`() {
-        var history = EventHistory(capacity: 1000, nextPosition: 8)
+        var history = RecentEvents(capacity: 1000, nextPosition: 8)
         let observer = Observer()
         var feed = EventFeed(observer, history)
         for count: UInt64 in [1, 0, 600, 1001, 2] {

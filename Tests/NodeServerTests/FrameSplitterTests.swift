@@ -16,7 +16,8 @@ import WireFormat
         var whole = frame(1000)
         let head = whole.readSlice(length: 500) ?? ByteBuffer()
         var splitter = FrameSplitter()
-        var (frames, largest) = (0, 0)
+        var frames = 0
+        var largest = 0
         var first = ByteBuffer(bytes: head.readableBytesView)
         splitter.append(&first)
         for _ in 0..<10_000 {

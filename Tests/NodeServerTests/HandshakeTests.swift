@@ -53,7 +53,9 @@ import WireFormat
     }
 
     @Test func `nodes of different generations refuse each other, and an empty one hears of the later`() {
-        let (old, restored, empty) = (Self.context(1), Self.context(2), Self.context(3))
+        let old = Self.context(1)
+        let restored = Self.context(2)
+        let empty = Self.context(3)
         restored.openings.opened(nil, met: [:], origin: FolderOrigin(membership: Membership(voters: [1, 2, 3], generation: 77)))
         empty.openings.opened(nil, met: [:], origin: FolderOrigin(isEmpty: true))
         // 0.1.0 compares only the digests.
@@ -67,7 +69,8 @@ import WireFormat
     }
 
     @Test func `both sides find out that the dialler's folder is an old copy`() throws {
-        let (own, other) = (Self.context(1), Self.context(2))
+        let own = Self.context(1)
+        let other = Self.context(2)
         let met = OpeningMark(number: 9, chance: 90)
         own.openings.opened(OpeningHistory(after: 7), met: [2: OpeningMark(number: 3, chance: 30)])
         other.openings.opened(OpeningHistory(after: 5), met: [1: met])
@@ -91,7 +94,8 @@ import WireFormat
     @Test func `an altered bit in the dialler's greeting is refused`() throws {
         let greeting = Self.body(dialler.greeting)
         for bit in 0..<greeting.count * 8 {
-            var (dialler, acceptor) = (dialler, acceptor)
+            var dialler = dialler
+            var acceptor = acceptor
             var altered = greeting
             altered[bit / 8] ^= 1 << UInt8(bit % 8)
             guard let answer = try? Self.answer(&acceptor, altered),
@@ -106,7 +110,8 @@ import WireFormat
         var first = acceptor
         let greeting = try Self.answer(&first, Self.body(dialler.greeting))
         for bit in 0..<greeting.count * 8 {
-            var (dialler, acceptor) = (dialler, first)
+            var dialler = dialler
+            var acceptor = first
             var altered = greeting
             altered[bit / 8] ^= 1 << UInt8(bit % 8)
             guard case .send(let proof)? = try? altered.withUnsafeBytes({ try dialler.take($0) }) else { continue }
@@ -120,13 +125,15 @@ import WireFormat
         guard case .send(let frame) = try greeting.withUnsafeBytes({ try dialler.take($0) }) else { return }
         let proof = Self.body(frame)
         for bit in 0..<proof.count * 8 {
-            var (altered, acceptor) = (proof, acceptor)
+            var altered = proof
+            var acceptor = acceptor
             altered[bit / 8] ^= 1 << UInt8(bit % 8)
             #expect(throws: WireError.self, "bit \(bit)") { try altered.withUnsafeBytes { try acceptor.take($0) } }
         }
         let answer = try Self.answer(&acceptor, proof)
         for bit in 0..<answer.count * 8 {
-            var (altered, dialler) = (answer, dialler)
+            var altered = answer
+            var dialler = dialler
             altered[bit / 8] ^= 1 << UInt8(bit % 8)
             #expect(throws: WireError.self, "bit \(bit)") { try altered.withUnsafeBytes { try dialler.take($0) } }
         }
@@ -164,7 +171,8 @@ import WireFormat
     }
 
     @Test func `without a format in common each side names both ranges`() throws {
-        var (acceptor, dialler) = (acceptor, dialler)
+        var acceptor = acceptor
+        var dialler = dialler
         let newer = PeerCodec.encode(
             PeerHello(
                 formats: FormatRange(8, 9), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32)))
@@ -228,9 +236,13 @@ import WireFormat
         var reasons: [String?] = [nil, nil]
         var last: [UInt8] = []
         switch step {
-        case .refuse(let frame, let reason): (last, reasons[1]) = (frame, reason)
+        case .refuse(let frame, let reason):
+            last = frame
+            reasons[1] = reason
         case .proved(_, let frame, _, _): last = frame
-        case .checked(_, let frame): (last, reasons[1]) = (frame, "checked")
+        case .checked(_, let frame):
+            last = frame
+            reasons[1] = "checked"
         case .send: return []
         }
         do throws(WireError) {
@@ -244,7 +256,8 @@ import WireFormat
 
     @Test(arguments: [[1], [1, 2], [1, 2, 4], [1, 2, 3, 4, 5]] as [[UInt64]])
     func `two nodes whose files name other nodes refuse each other, and each says why`(wrong: [UInt64]) throws {
-        let (right, guilty) = (Self.context(2), Self.context(1, members: wrong))
+        let right = Self.context(2)
+        let guilty = Self.context(1, members: wrong)
         let list = wrong.map { "\($0)" }.joined(separator: ", ")
         for reasons in [try Self.reasons(guilty, right), try Self.reasons(right, guilty).reversed()] {
             #expect(reasons[0]?.contains("the cluster files of node 2 and this node (1) differ") == true)
@@ -263,7 +276,9 @@ import WireFormat
     }
 
     @Test func `a removed node is told so, and an empty one learns the founders`() throws {
-        let (member, removed, empty) = (Self.context(1), Self.context(2), Self.context(4, members: [1, 3, 4]))
+        let member = Self.context(1)
+        let removed = Self.context(2)
+        let empty = Self.context(4, members: [1, 3, 4])
         let founders = Membership(voters: [1, 2, 3])
         member.openings.opened(nil, met: [:], origin: FolderOrigin(membership: founders, format: .two))
         member.agreement.noteRemoved([NodeID(2)])

@@ -14,7 +14,8 @@ import WireFormat
         init() throws {
             var files: [Int32] = [0, 0]
             try #require(pipe(&files) == 0)
-            (reading, writing) = (files[0], files[1])
+            reading = files[0]
+            writing = files[1]
             // F_SETPIPE_SZ, which the module map leaves out.
             _ = fcntl(writing, 1031, 4096)
         }

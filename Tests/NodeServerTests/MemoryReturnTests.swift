@@ -6,9 +6,9 @@ import Testing
     /// The seconds in which memory is returned, for a state with these sizes in MiB that then stays as it is for a minute.
     private func returns(_ sizes: [Int], heldUntil: Int = 0) -> [Int] {
         var memory = MemoryReturn()
-        for _ in 0..<10 { _ = memory.isDue(stateBytes: 0, isHeld: false) }
+        for _ in 0..<10 { _ = memory.isDue(stateBytes: 0, isSnapshotting: false) }
         let all = sizes + Array(repeating: sizes[sizes.count - 1], count: 60)
-        return all.indices.filter { memory.isDue(stateBytes: all[$0] << 20, isHeld: $0 < heldUntil) }
+        return all.indices.filter { memory.isDue(stateBytes: all[$0] << 20, isSnapshotting: $0 < heldUntil) }
     }
 
     @Test func `a state that grows or varies a little returns nothing`() {
@@ -26,6 +26,6 @@ import Testing
 
     @Test func `what a replay has left is returned once`() {
         var memory = MemoryReturn()
-        #expect((0..<60).count { _ in memory.isDue(stateBytes: 0, isHeld: false) } == 1)
+        #expect((0..<60).count { _ in memory.isDue(stateBytes: 0, isSnapshotting: false) } == 1)
     }
 }

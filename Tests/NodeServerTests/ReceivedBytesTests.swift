@@ -30,15 +30,15 @@ import WireFormat
     @Test func `a client that goes on with a large request outlives those that keep parts of smaller ones`() {
         let harness = HandlerHarness(limit: 1000)
         let keepers = (0..<9).map { _ in harness.connect() }
-        for keeper in keepers { keeper.received(left: 100, hasAdvanced: false, isHeld: false) }
+        for keeper in keepers { keeper.received(left: 100, hasAdvanced: false, isPaused: false) }
         harness.loop.advanceTime(by: .seconds(2))
         let honest = harness.connect()
         for _ in 0..<20 {
-            honest.received(left: 90, hasAdvanced: false, isHeld: false)
+            honest.received(left: 90, hasAdvanced: false, isPaused: false)
             harness.loop.advanceTime(by: .milliseconds(1))
-            honest.received(left: 180, hasAdvanced: false, isHeld: false)
+            honest.received(left: 180, hasAdvanced: false, isPaused: false)
             harness.loop.advanceTime(by: .milliseconds(1))
-            honest.received(left: 0, hasAdvanced: true, isHeld: false)
+            honest.received(left: 0, hasAdvanced: true, isPaused: false)
         }
         #expect(honest.isOpen)
         #expect(keepers.count { !$0.isOpen } == 1)
@@ -47,10 +47,10 @@ import WireFormat
     @Test func `a connection that is not read from is weighed by the time that its bytes have been here`() {
         let harness = HandlerHarness(limit: 1000)
         let held = harness.connect()
-        held.received(left: 300, hasAdvanced: true, isHeld: true)
+        held.received(left: 300, hasAdvanced: true, isPaused: true)
         harness.loop.advanceTime(by: .seconds(10))
         let fresh = harness.connect()
-        fresh.received(left: 701, hasAdvanced: false, isHeld: false)
+        fresh.received(left: 701, hasAdvanced: false, isPaused: false)
         harness.loop.run()
         #expect(!held.isOpen && fresh.isOpen)
     }
@@ -58,10 +58,10 @@ import WireFormat
     @Test func `a connection is closed and counted once, however often the limit is exceeded meanwhile`() {
         let harness = HandlerHarness(limit: 1000)
         let large = harness.connect()
-        large.received(left: 990, hasAdvanced: false, isHeld: false)
+        large.received(left: 990, hasAdvanced: false, isPaused: false)
         harness.loop.advanceTime(by: .seconds(1))
         let small = harness.connect()
-        for bytes in [20, 30, 40] { small.received(left: bytes, hasAdvanced: false, isHeld: false) }
+        for bytes in [20, 30, 40] { small.received(left: bytes, hasAdvanced: false, isPaused: false) }
         #expect(harness.registry.readings.first { $0.name == Budget.receivedBytes.name }?.refused == 1)
         harness.loop.run()
         #expect(!large.isOpen && small.isOpen)
@@ -71,14 +71,14 @@ import WireFormat
         let harness = HandlerHarness(limit: 1000)
         let busy = harness.connect()
         let idle = harness.connect()
-        busy.received(left: 600, hasAdvanced: false, isHeld: false)
+        busy.received(left: 600, hasAdvanced: false, isPaused: false)
         harness.loop.advanceTime(by: .seconds(5))
-        idle.received(left: 300, hasAdvanced: false, isHeld: false)
+        idle.received(left: 300, hasAdvanced: false, isPaused: false)
         harness.loop.advanceTime(by: .seconds(1))
-        busy.received(left: 700, hasAdvanced: true, isHeld: false)
+        busy.received(left: 700, hasAdvanced: true, isPaused: false)
         #expect(busy.isOpen && idle.isOpen)
         harness.loop.advanceTime(by: .milliseconds(10))
-        busy.received(left: 701, hasAdvanced: false, isHeld: false)
+        busy.received(left: 701, hasAdvanced: false, isPaused: false)
         harness.loop.run()
         #expect(busy.isOpen && !idle.isOpen)
     }

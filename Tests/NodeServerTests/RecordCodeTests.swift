@@ -21,7 +21,8 @@ import Testing
     }
 
     @Test func `only short records get the library's HMAC, with the same numbering`() throws {
-        let (long, short) = (SymmetricKey(size: .bits256), SymmetricKey(size: .bits256))
+        let long = SymmetricKey(size: .bits256)
+        let short = SymmetricKey(size: .bits256)
         var code = RecordCode(RecordKeys(long: long, short: short))
         for count in 0..<1100 {
             let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 * count) }

@@ -26,7 +26,9 @@ import WireFormat
     }
 
     @Test func `a long step delays the others, and the caller waits for none`() throws {
-        let (worker, mayEnd, isOver) = (try Self.worker(), DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
+        let worker = try Self.worker()
+        let mayEnd = DispatchSemaphore(value: 0)
+        let isOver = DispatchSemaphore(value: 0)
         let order = NIOLockedValueBox<[String]>([])
         worker.run { _, _ in
             mayEnd.wait()
@@ -48,7 +50,8 @@ import WireFormat
     }
 
     @Test func `after a failure of the disk nothing more is done`() throws {
-        let (worker, isOver) = (try Self.worker(), DispatchSemaphore(value: 0))
+        let worker = try Self.worker()
+        let isOver = DispatchSemaphore(value: 0)
         let steps = NIOLockedValueBox<[Bool]>([])
         for _ in 0..<2 {
             worker.run { _, _ in

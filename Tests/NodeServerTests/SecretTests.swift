@@ -45,7 +45,8 @@ import Testing
 
     @Test func `the keys differ by cluster and by use`() {
         let secret = String(repeating: "s", count: 32)
-        let (one, other) = (ClusterSecret(secret, cluster: "c"), ClusterSecret(secret, cluster: "d"))
+        let one = ClusterSecret(secret, cluster: "c")
+        let other = ClusterSecret(secret, cluster: "d")
         #expect(one.code(over: [1]) == ClusterSecret(secret, cluster: "c").code(over: [1]))
         #expect(one.code(over: [1]) != other.code(over: [1]))
         let greetings = [UInt8](repeating: 1, count: 8).withUnsafeBytes { PeerTranscript(dialer: $0, acceptor: $0) }

@@ -53,7 +53,8 @@ import WireFormat
     }
 
     @Test func `a peer is not blamed for this node's slow disk`() throws {
-        let (loop, lines) = (EmbeddedEventLoop(), Lines())
+        let loop = EmbeddedEventLoop()
+        let lines = Lines()
         let logger = Logger(label: "test", factory: { _ in lines })
         let node = SlowNode(loop, logger)
         let context = Self.context(2)

@@ -8,7 +8,8 @@ import Testing
 
 struct DetailsServiceTests {
     @Test func `a replay on a full disk is not kept waiting for details that the files have`() throws {
-        let (disk, settings) = (SimulatedDisk(), EngineSettings(cluster: "test", clientAddresses: [:]))
+        let disk = SimulatedDisk()
+        let settings = EngineSettings(cluster: "test", clientAddresses: [:])
         let details = (1...3).map { LargeDetails(key: $0, bytes: Array(repeating: UInt8($0), count: 5000)) }
         let earlier = try DetailsService(on: disk, settings: settings)
         _ = try earlier.carryOut(.store(Array(details[..<2])))
@@ -44,10 +45,12 @@ struct DetailsServiceTests {
         #expect(disk.usedSpace == used && writer.catalog.files.count == 1)
 
         // With second copies, none has to be written.
-        (disk.capacity, writer.copies) = (.max, 2)
+        disk.capacity = .max
+        writer.copies = 2
         #expect(try writer.pairNext())
         try writer.close()
-        (disk.capacity, writer.copies) = (disk.usedSpace, 1)
+        disk.capacity = disk.usedSpace
+        writer.copies = 1
         try writer.evacuate([writer.catalog.files[0].number])
         #expect(writer.catalog.files.count == 1)
     }

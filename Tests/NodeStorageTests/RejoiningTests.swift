@@ -16,7 +16,8 @@ struct RejoiningTests {
             next: \.nextStep)
     ).enumerated().map { offset, step in
         var step = step
-        (step.index, step.format) = (10 + LogIndex(offset), .two)
+        step.index = 10 + LogIndex(offset)
+        step.format = .two
         return step
     }
 
@@ -57,7 +58,8 @@ struct RejoiningTests {
 
     @Test func `the only founder does not despair before it has heard the later members`() {
         var log = DamagedLog(base: .beforeFirst, last: .beforeFirst, hardState: HardState(term: 0, vote: nil))
-        (log.isEndLost, log.format) = (true, .two)
+        log.isEndLost = true
+        log.format = .two
         let peers = [NodeID(2), NodeID(3)]
         let repair = NodeRepair(log, of: NodeID(1), founders: [NodeID(1)], peers: peers, reason: "a test", seed: 1)
         #expect(repair.wayOut == nil && repair.awaitedPeers == peers)

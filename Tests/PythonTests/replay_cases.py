@@ -51,7 +51,8 @@ def events(entries):
 
 
 def child(word):
-    return NewJob("child", word)
+    task, brace, rest = word.partition("{")
+    return NewJob(task, json.loads(brace + rest)) if brace else NewJob("child", word)
 
 
 def member(word):
@@ -75,6 +76,8 @@ def _step(number, name, kind, state, options):
         step["signal"] = options.get("signal", name.partition("#")[0])
     if "of" in options:
         step["attempt_of"] = options["of"]
+    if name.startswith("$version:"):
+        step["duration_ms"] = 1 if "old" in options else 2
     if "race" in options:
         step["race"] = int(options["race"])
     if "job" in options:
@@ -84,10 +87,18 @@ def _step(number, name, kind, state, options):
     return step
 
 
+def _fingerprint(job):
+    digest, found = digests.of_child(job), digests.fingerprint(job)
+    value = {digest: "" if found is None else found.text}
+    return _step(0, f"$retry#parts:#calls:{digest}", "value", "done", {"value": json.dumps(value), "ended": 0})
+
+
 def claim(entries):
     lines = [parsed(line) for line, _ in entries]
     recorded = [(words, options) for verb, words, options in lines if verb == "has"]
-    steps = [_step(number, *words, options) for number, (words, options) in enumerate(recorded, 1)]
+    marks = (_fingerprint(child(options["job"])) for _, options in recorded if "checked" in options)
+    steps = list({mark["name"]: mark for mark in marks}.values())
+    steps += [_step(number, *words, options) for number, (words, options) in enumerate(recorded, 1)]
     settled = [step for step in steps if "ended_on" in step and step["state"] != "withdrawn"]
     for order, step in enumerate(sorted(settled, key=lambda step: step["ended_on"]), 1):
         step["order"] = order

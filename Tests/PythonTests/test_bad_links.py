@@ -9,10 +9,13 @@ import jobboard
 import pytest
 from balancer import Balancer
 from jobboard import NewJob
-from jobboard._core import calls, sessions
+from jobboard._core import calls, claims, sessions
 from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR
 from test_sockets import ANSWER, resolve, serving
+
+#: Tests/Conformance has these scenarios for the blocking client.
+only_asyncio = pytest.mark.parametrize("connect", ["AsyncClient"], indirect=True)
 
 
 @pytest.fixture
@@ -32,6 +35,7 @@ def only_copies(monkeypatch):
     monkeypatch.setattr(calls.Request, "attempt", attempt)
 
 
+@only_asyncio
 def test_a_pool_of_silent_connections_is_given_up_at_once(connect, balancer, direct, only_copies):
     client, job = connect(balancer.url, direct.board), direct.post("x")
     with ThreadPoolExecutor(8) as threads:
@@ -47,6 +51,7 @@ def test_a_pool_of_silent_connections_is_given_up_at_once(connect, balancer, dir
     assert sum(b"/exchange" in link.requests or b"/count" in link.requests for link in muted) == 1
 
 
+@only_asyncio
 def test_an_idle_session_gets_the_job_that_a_silent_node_has_claimed_for_it(connect, balancer, direct, only_copies):
     with connect(balancer.url, direct.board).session(ttl=HOUR) as session, ThreadPoolExecutor(1) as thread:
         claim = thread.submit(session.claim_next, wait=TIMEOUT)
@@ -56,6 +61,21 @@ def test_an_idle_session_gets_the_job_that_a_silent_node_has_claimed_for_it(conn
         (claimed,) = claim.result(TIMEOUT)
         assert (claimed.uuid, claimed.claims, session.holds(claimed)) == (job.uuid, 1, True)
     assert balancer.sent(b"Idempotency-Key: ") == balancer.sent(b'"action":"abandon"')
+
+
+def test_a_job_that_an_overtaken_claim_gets_late_is_abandoned_too(connect, balancer, direct, only_copies, monkeypatch):
+    def recover_later(state, ledger, usual=sessions._recover_later):
+        # As if the first attempt had reached the leader only after the first search for strays.
+        job = direct.post("x")
+        yield from claims.send_claim(state.cluster, job, {"who": "late", "session": ledger.token})
+        yield from usual(state, ledger)
+
+    monkeypatch.setattr(sessions, "_recover_later", recover_later)
+    with connect(balancer.url, direct.board, timeout=TIMEOUT).session(ttl=HOUR) as session:
+        session.claim_next(name="other")
+        balancer.mute()
+        assert session.claim_next(name="other", wait=0.4) == []
+        wait_for(lambda: "ABANDONED" in [each.event for each in direct.events(0).events])
 
 
 def test_the_search_for_strays_spares_a_claim_whose_answer_is_on_its_way(client, proxy, direct, monkeypatch):
@@ -86,6 +106,7 @@ def test_transfers_that_outlast_the_timeout_are_made_once_and_keep_their_claims(
         assert slow.sent(b'"action":"post"') == 1
 
 
+@only_asyncio
 def test_a_node_that_says_that_it_is_sick_is_left(connect, monkeypatch, no_copies):
     monkeypatch.setattr("test_sockets.ANSWER", ANSWER.replace(b"\r\n", b"\r\nJobboard-Sick: slow_disk\r\n", 1))
     with serving() as (first, sick), serving() as (second, other):

@@ -6,7 +6,6 @@ from datetime import date
 import jobboard
 import pytest
 from jobboard.errors import InvalidArgument
-from workflow_support import warnings
 
 
 @pytest.fixture
@@ -103,17 +102,3 @@ def test_a_key_that_the_cluster_would_refuse_makes_no_job(reindex):
     for user in ("é" * 127, "a\nb", "a\x85"):
         with pytest.raises(InvalidArgument, match="reindex must return at most 255 bytes"):
             reindex.job(user)
-
-
-def test_a_constant_key_that_merges_other_arguments_warns_once(app, caplog):
-    constant = app.task(name="constant_key", key="a")(lambda user: None)
-    intended = app.task(name="intended_key", key="b", on_conflict="same")(lambda user: None)
-    computed = app.task(name="computed_key", key=lambda user: "c")(lambda user: None)
-    for user in 1, 2:
-        constant.post(1)
-        for task in intended, computed, constant.using(key="d"):
-            task.post(user)
-    assert not warnings(caplog, "merged")
-    assert constant.post(2).uuid == constant.post(3).uuid
-    [warning] = warnings(caplog, "merged")
-    assert "constant_key" in warning

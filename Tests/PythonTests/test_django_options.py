@@ -320,3 +320,21 @@ def test_the_supervised_command(check, project, job_board):
     assert greet.result["return_value"] == alone.result["return_value"] != project.processes[-1].pid
     assert (crashes.state, crashes.last_failure) == ("TRASHED", "the process exited with code 9")
     assert hangs.state == "TRASHED" and "in hangs" in hangs.last_failure and "TimeoutError" in hangs.last_failure
+
+
+def test_constant_keys_dict_keys_and_the_text_of_a_failure(check):
+    check("""
+        @task(key="report")
+        def report(user):
+            raise LookupError(f"no user {user}\\nat all")
+
+        first = report.enqueue(7)
+        assert report.using(priority=9).enqueue(7).id == first.id
+        with pytest.raises(jobboard.errors.Duplicate, match="constant key"):
+            report.enqueue(8)
+        with pytest.raises(jobboard.errors.InvalidArgument, match="key of type int"):
+            report.enqueue({7: 20})
+        assert outcome(run(first)) == ("FAILED", 1, [LookupError]) and first.errors[0].traceback.startswith("Traceback")
+        assert report.client.get(first.id).last_failure.startswith("LookupError: no user 7\\nTraceback")
+        assert jobboard.django.records._error("builtins.KeyError\\nTraceback").exception_class is KeyError
+    """)

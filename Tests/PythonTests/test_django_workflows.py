@@ -44,6 +44,27 @@ def test_a_workflow_is_one_attempt_however_often_it_waits(check):
     """)
 
 
+def test_a_chat_answers_and_a_step_s_failed_attempt_is_no_error_of_its_task(check):
+    check("""
+        tries = []
+
+        def think():
+            tries.append(1)
+            jobboard.current().emit("tokens", len(tries))
+            return 1 / (len(tries) - 1)
+
+        @task(key=lambda room: room, backoff=0)
+        def chat(room):
+            while (request := jobboard.current().next_request("say")).value != "bye":
+                request.answer(jobboard.current().step(f"think {request.number}", think))
+
+        job = chat.post_with_signal("say", "hello", "lobby")
+        assert board.ask(chat.app, job, "say", "more") == 0.5
+        assert chat.post_with_signal("say", "bye", room="lobby").uuid == job.uuid
+        assert outcome(run(chat.get_result(job.uuid))) == ("SUCCESSFUL", 1, []) and board.emitted(job, "tokens") == [2, 3]
+    """)
+
+
 def test_a_task_races_continues_and_outlives_its_default_limit(check):
     check("""
         @task(queue_name="mail", convert=True)
@@ -138,4 +159,38 @@ def test_plain_tasks_and_receivers_enqueue_freely_but_a_workflow_needs_a_step(ch
         with contextlib.redirect_stdout(out), pytest.raises(SystemExit, match="1"):
             call_command("jobboard_worker", "--check")
         assert out.getvalue().startswith(late.id) and "a post outside a step" in out.getvalue() and len(mails) == count
+    """)
+
+
+def test_a_step_can_enqueue_and_a_child_s_arguments_are_compared_one_by_one(check):
+    check("""
+        @task
+        def mail(to, urgent=False):
+            return to
+
+        @task
+        def order(later):
+            run = jobboard.current()
+            sent = run.step("mail", lambda: mail.enqueue("ada"))
+            return sent, run.call("copy", mail.using(priority=1).job(later, urgent=True) if run.job.steps else mail.job("bob"))
+
+        same, other = run(order.enqueue("bob"), order.enqueue("eve"))
+        assert mail.get_result(same.return_value[0]).return_value == "ada" and same.return_value[1] == "bob"
+        assert "other arguments" in mail.client.get(other.id).held.reason
+    """)
+
+
+def test_a_child_s_argument_is_the_same_by_position_and_by_name(check):
+    check("""
+        @task(takes_context=True)
+        def ship(context, carrier, *more):
+            return carrier
+
+        @task
+        def order():
+            is_later = jobboard.current().job.steps
+            jobs = [ship.job(carrier="ups"), ship.job(carrier="dhl")] if is_later else [ship.job("dhl"), ship.job("ups", 1)]
+            return jobboard.current().call_all("ship", jobs)
+
+        assert run(order.enqueue()).return_value == ["ups", "dhl"]
     """)

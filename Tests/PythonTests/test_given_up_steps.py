@@ -55,11 +55,11 @@ FORMS = {
 def test_a_step_that_the_task_has_given_up_does_not_keep_its_job_from_waiting(app, direct, hung, caplog, form):
     @app.task
     async def impatient():
+        run = current()
         if not hung.started.is_set():
-            run = current()
             with suppress(asyncio.TimeoutError):
                 await FORMS[form](run, hung)
-            await run.await_for("go")
+        await run.await_for("go")
 
     with working(app):
         handle = impatient.post()

@@ -2,20 +2,22 @@
 
 import json
 import math
+from pathlib import Path
 from types import SimpleNamespace
 
 import jobboard
 import pytest
+from Conformance.differences import differs
 from jobboard import errors
 from jobboard._core import calls, cluster, hedging, numbering, shortcut, silence
 from jobboard._core.attempts import Attempt, NoReply, Reply, Wait
 from jobboard._core.flights import SLOWEST, Flight
-from jobboard._core.pace import Pace
 from test_shortcut import OURS
 
 POSTED = b'{"outcomes":[{"posted":[{"uuid":"0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21","created_on":"2027-01-01T00:00:00Z"}]}]}'
 REFUSED = b'{"outcomes":[{"error":{"code":"quota_exceeded","message":"full","outcome":"not_applied"}}]}'
 NEVER = math.inf
+TRANSCRIPTS = json.loads((Path(__file__).parents[1] / "Conformance/transcripts/copies.json").read_text())
 
 
 def reply(body=b'{"count":7}', status=200, history=OURS, sick=None):
@@ -52,14 +54,14 @@ class World:
             if answer is not None:
                 flight.connected(self.now)
             end = self.now + (step.prompt if step.prompt < step.connect_timeout else NEVER)
-            self._pass(lambda: flight.result is not None or self.now >= end)
+            self._pass(end, lambda: flight.result is not None)
             return flight.result or flight
         if isinstance(step, Wait | calls.Pause):
             end = self.now + max(step.seconds, 0.001)
-            return self._pass(lambda: self.now >= end or (isinstance(step, Wait) and step.signal.is_set))
+            return self._pass(end, lambda: isinstance(step, Wait) and step.signal.is_set)
         return perform(step, None)
 
-    def _pass(self, is_over):
+    def _pass(self, end, is_over):
         while True:
             for flight in self.flights:
                 if flight.result is None and not flight.is_cancelled:
@@ -67,9 +69,9 @@ class World:
                         flight.end(flight.answer)
                     elif flight.is_expired(self.now):
                         flight.end(NoReply("timed out", flight.was_sent))
-            if is_over():
+            if self.now >= end or is_over():
                 return
-            self.now += 0.01
+            self.now = min(self.now + 0.01, end, *(flight.due for flight in self.flights if flight.due > self.now))
 
 
 @pytest.fixture
@@ -80,6 +82,27 @@ def three(monkeypatch):
 @pytest.fixture
 def one(monkeypatch):
     return World(monkeypatch, "a")
+
+
+def request_of(kind, wait_until):
+    if kind == "claim":
+        return calls.Request("POST", "/v1/claim", {}, wait_until=wait_until)
+    return calls.Request("POST" if kind == "write" else "GET", "/x", {}, wait_until=wait_until)
+
+
+@pytest.mark.parametrize("title", TRANSCRIPTS)
+def test_the_shared_transcripts(one, title):
+    """Tests/Conformance/README.md describes them."""
+    for call in TRANSCRIPTS[title]:
+        began, copies = one.now + call.get("after", 0) / 1000, []
+        for _ in range(call.get("together", 1)):
+            one.now = began
+            one.script((call["takes"] / 1000, reply()), (NEVER, reply()))
+            request = request_of(call["kind"], began + call.get("wait", 0) / 1000)
+            one.client._transport.run(calls.send(one.client._cluster, request))
+            copies += [1000 * (flight.began - began) for flight in one.flights[1:]]
+        own = call["python"] if "python" in call and differs("python", "copies a waiting claim") else call["copies"]
+        assert sorted(copies) == pytest.approx(sorted(own * call.get("together", 1)), abs=5), call
 
 
 def test_a_copy_that_wins_moves_the_client_and_ends_the_first_attempt(three):
@@ -115,9 +138,8 @@ def test_a_call_without_any_answer_fails_at_its_timeout_and_knows_whether_it_was
     assert (raised.value.outcome, max(counts)) == (outcome, hedging.MAX_COPIES) and 1009.5 < one.now < 1010.1
 
 
-@pytest.mark.parametrize("seconds", [0.4, 2, 4])
-def test_a_cluster_that_is_slow_everywhere_soon_gets_no_copies(one, seconds):
-    one.script((seconds, reply(POSTED)))
+def test_a_cluster_that_is_slower_than_the_limit_of_an_attempt_soon_gets_no_copies(one):
+    one.script((4, reply(POSTED)))
     for _ in range(3):
         one.client.post("x")
     one.flights.clear()
@@ -126,13 +148,24 @@ def test_a_cluster_that_is_slow_everywhere_soon_gets_no_copies(one, seconds):
     assert not any(flight.step.is_fresh for flight in one.flights)
 
 
-def test_an_election_does_not_make_the_client_slow_to_send_copies_and_slowness_is_forgotten():
-    pace = Pace()
-    for _ in range(8):
-        pace.took(1, 1)
-    assert pace.expected(1) == 0
-    pace.took(1, 2)
-    assert (pace.expected(2), pace.expected(60)) == (1.5, 0)
+def test_on_a_link_with_a_long_delay_waits_soon_get_no_copies(one):
+    for _ in range(4):
+        one.script((4.4, reply()), (0.4, reply()))
+        one.client._transport.run(calls.send(one.client._cluster, calls.Request("GET", "/x", {}, wait_until=NEVER)))
+    assert one.asked == "a"
+
+
+@pytest.mark.parametrize(("pause", "jobs"), [(0.1, [7]), (5, [])])
+def test_the_answer_to_a_copy_does_not_end_a_claim_whose_own_answer_is_arriving(one, pause, jobs):
+    def perform(step, sleep, usual=one.client._transport._perform):
+        if len(one.flights) > 1 and (not (first := one.flights[0]).downloaded or one.now >= first.moved_at + pause):
+            first.received(SLOWEST, one.now)
+        return usual(step, sleep)
+
+    one.client._transport._perform = perform
+    one.script((3, reply(b'{"jobs":[7]}')), (0.1, reply(b'{"jobs":[]}')))
+    request = calls.Request("POST", "/v1/claim", {}, wait_until=NEVER, is_eager=True)
+    assert one.client._transport.run(calls.send(one.client._cluster, request)) == {"jobs": jobs}
 
 
 def test_a_waiting_claim_on_slow_disks_is_not_cut_off_after_its_short_slice(one):

@@ -1,7 +1,8 @@
-"""The package's imports point one way, including those for type checkers and those inside functions."""
+"""The packages' imports point one way, including those for type checkers and those inside functions."""
 
 import ast
 import graphlib
+import itertools
 import typing
 from pathlib import Path
 
@@ -12,7 +13,7 @@ import pytest
 FOLDERS = ["values", "_core", "_replay", "_http", "_tasks", "_workflows", "_worker", "frameworks"]
 #: The modules that lie outside their layer's folder.
 ELSEWHERE = {
-    "values": "errors models _model _board_models _core.values _core.durations",
+    "values": "errors models _model _board_models _output_models _core.values _core.durations",
     "_core": "_integrations _opentelemetry _sentry",
     "_replay": "_members",
     "_http": "_client _async_client",
@@ -31,36 +32,55 @@ def layer(module):
 
 
 def imports(package):
-    """The modules that each one names. Importing a module doesn't count as importing the packages around it."""
+    """The modules of the package that each one names."""
     paths = {".".join(path.relative_to(package).with_suffix("").parts): path for path in package.rglob("*.py")}
     graph = {name.removesuffix(".__init__"): set() for name in paths}
+    assert graph, f"{package} has no modules"
     for name, path in paths.items():
         for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
             if isinstance(node, ast.Import | ast.ImportFrom):
-                folder = ["jobboard", *name.split(".")][: -node.level] if getattr(node, "level", 0) else []
+                folder = [package.name, *name.split(".")][: -node.level] if getattr(node, "level", 0) else []
                 for alias in node.names:
                     first, *rest = ".".join(filter(None, [*folder, getattr(node, "module", ""), alias.name])).split(".")
-                    if first == "jobboard":
+                    if first == package.name:
                         found = next((each for each in (".".join(rest), ".".join(rest[:-1])) if each in graph), "__init__")
                         graph[name.removesuffix(".__init__")].add(found)
     return graph
 
 
+def with_folders(module):
+    """For a.b.c: a, a.b and a.b.c."""
+    return set(itertools.accumulate(module.split("."), "{}.{}".format))
+
+
+def circles(graph):
+    """At most one. An import also runs the `__init__` of each folder that it enters."""
+    sorter = graphlib.TopologicalSorter(graph)
+    for module, others in graph.items():
+        for other in others:
+            sorter.add(module, *with_folders(other) - with_folders(module))
+    try:
+        sorter.prepare()
+    except graphlib.CycleError as error:
+        return [f"a circle: {' '.join(sorted(set(error.args[1])))}"]
+    return []
+
+
 def problems(package):
     graph = imports(package)
     layers = {module: layer(module) for module in graph}
-    found = [
+    upwards = [
         f"{module} imports {other} from above" for module in graph for other in graph[module] if layers[other] > layers[module]
     ]
-    try:
-        graphlib.TopologicalSorter(graph).prepare()
-    except graphlib.CycleError as error:
-        found.append(f"a circle: {' '.join(sorted(set(error.args[1])))}")
-    return found
+    return upwards + circles(graph)
 
 
 def test_no_module_imports_a_higher_layer_or_in_a_circle():
     assert problems(Path(jobboard.__file__).parent) == []
+
+
+def test_the_driver_for_taskflow_has_no_circle():
+    assert circles(imports(Path(__file__).parents[2] / "Clients/taskflow/taskflow_jobboard")) == []
 
 
 @pytest.mark.parametrize(
@@ -71,14 +91,18 @@ def test_no_module_imports_a_higher_layer_or_in_a_circle():
         ("_replay/new", "from .. import _client", "_replay.new imports _client from above"),
         ("_context", "def later():\n from jobboard import _handle", "a circle: _context _handle"),
         ("_context", "from ._handle import JobHandle", "a circle: _context _handle"),
+        ("_context", "if TYPE_CHECKING:\n from jobboard._handle import JobHandle", "a circle: _context _handle"),
+        ("testing", "import jobboard.celery._link", "a circle: celery testing"),
     ],
 )
 def test_a_wrong_import_is_found(tmp_path, module, text, problem):
-    (tmp_path / "_replay").mkdir()
-    modules = {"__init__": "", "_client": "", "_context": "", "_handle": "import jobboard._context", module: text}
+    modules = {"__init__": "", "_client": "", "_context": "", "_handle": "import jobboard._context", "testing": ""}
+    modules |= {"celery/__init__": "import jobboard.testing", "celery/_link": "", module: text}
     for name, content in modules.items():
-        (tmp_path / f"{name}.py").write_text(content)
-    assert problems(tmp_path) == [problem]
+        path = tmp_path / "jobboard" / f"{name}.py"
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(content)
+    assert problems(tmp_path / "jobboard") == [problem]
 
 
 def test_the_replay_core_has_no_thread_clock_log_or_input():

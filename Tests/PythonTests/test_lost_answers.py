@@ -60,6 +60,7 @@ def test_every_route_has_a_method_and_acts_once(has_own_routes, client, proxy, d
     (follow_up,) = client.consume(client.claim(job), {"ok": True}, post=[NewJob("two", delay=HOUR)]).follow_ups
     assert client.wait(job).result == {"ok": True}
     assert client.history(job).events == client.history(job.uuid, any_board=True).events
+    wait_for(lambda: [each.uuid for each in client.all_stored(f"board={client.board}")] == [job.uuid])
     client.purge(job)
     assert [each.uuid for each in client.jobs()] == [follow_up] and client.count() == 1
     assert client.pause(reason="why").pauses[0].reason == "why" and client.resume().paused is None
@@ -97,6 +98,12 @@ def test_every_route_has_a_method_and_acts_once(has_own_routes, client, proxy, d
     client.signal(flow, "c", 2), client.signal_by_key("flow", "c", 3)
     assert [each.value for each in (*client.steps(flow), *client.get(flow).signals)] == [1, None, 2, 3]
     assert client.restore(client.cancel(flow), afresh=True).state == "UNCLAIMED"
+    chat = client.claim(client.post_with_signal(NewJob("chat", key="chat"), "say", 1))
+    client.emit(chat, "tokens", ["a", "b"], first=0)
+    assert [entry.value for entry in client.output(chat, "tokens").entries] == ["a", "b"]
+    with pytest.raises(TimeoutError):
+        client.ask(chat, "say", 2, idempotency_key=chat.uuid, timeout=0)
+    assert client.answer(chat.uuid).state == "pending" and [each.value for each in client.get(chat).signals] == [1, 2]
     client.close()
 
     with urllib.request.urlopen(f"{direct.urls[0]}/openapi.json") as reply:

@@ -8,7 +8,7 @@ import pytest
 from balancer import Balancer
 from jobboard import Consume, NewJob, errors
 from jobboard._core import awaiting, calls
-from jobboard._nodes import TIMEOUT, wait_for
+from jobboard._nodes import wait_for
 from support import HOUR, refusing_url
 
 
@@ -35,7 +35,7 @@ def test_hundreds_of_tasks_get_their_own_results_over_few_connections(direct, mo
     jobs = direct.post_many(NewJob("x", number) for number in range(300))
     with Balancer(lambda _: direct.urls[0]) as balancer:
         asyncio.run(main(balancer))
-    assert len(balancer.links) < 100 and not awaiting._Crowd.all
+    assert len(balancer.links) < 100 and not awaiting._SharedWaits.all
 
 
 def test_a_shared_wait_ends_as_a_lone_one_does(client, proxy, direct, all_share):
@@ -48,16 +48,6 @@ def test_a_shared_wait_ends_as_a_lone_one_does(client, proxy, direct, all_share)
     assert (client.wait(idle, 0.1).state, client.wait(done).result) == ("UNCLAIMED", 7)
     with pytest.raises(errors.NotFound):
         client.wait("0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21")
-
-
-def test_waits_poll_if_a_proxy_refuses_the_events(client, proxy, direct, all_share, monkeypatch):
-    monkeypatch.setattr(awaiting, "_POLL", 0.05)
-    proxy.answers, job = lambda _, path: (403, b"") if "/events" in path else None, direct.post("x")
-    with ThreadPoolExecutor(1) as thread:
-        wait = thread.submit(client.wait, job)
-        wait_for(lambda: reads(proxy) >= 2)
-        direct.cancel(job)
-        assert wait.result(TIMEOUT).state == "TRASHED"
 
 
 def test_in_an_outage_the_waits_fail_together(all_share, monkeypatch):

@@ -32,6 +32,7 @@ PROGRAM = """
         currency: str = os.environ.get("NO_SUCH_CURRENCY", "EUR")
         api_key: str = os.environ.get("NO_SUCH_KEY", "hidden")
         zone: Zone = Zone(code=1)
+        depot: str = pydantic.Field(default_factory=lambda: "north")
 
     @app.on_post
     def tag(post):

@@ -122,7 +122,8 @@ def members(kind):
             if name[0] != "_":
                 yield f"### {kind.__name__}.{name}\n\n`{name}: {type_text(annotation)}` is {described(name, kind)[0]}.\n"
     source = inspect.getsource(inspect.getmodule(kind))
-    for name in dict.fromkeys(name for owner in reversed(kind.__mro__) for name in vars(owner) if name[0] != "_"):
+    owners = [owner for owner in reversed(kind.__mro__) if owner is not jobboard.models.Model]
+    for name in dict.fromkeys(name for owner in owners for name in vars(owner) if name[0] != "_"):
         yield f"### {kind.__name__}.{name}\n"
         if isinstance(member := getattr(kind, name), property):
             yield f"`{name}: {type_text(member.fget.__annotations__['return'])}`\n"
@@ -188,7 +189,8 @@ def page():
         "Reject": prose(jobboard.Reject),
         "Suspended": prose(jobboard.Suspended),
         "App": [*constructor(jobboard.App, jobboard.Client), *members(jobboard.App)],
-        **returned(jobboard.Task, TaskSchedule, jobboard.JobHandle, jobboard.Context),
+        **returned(jobboard.Task, TaskSchedule, jobboard.JobHandle, jobboard.Context, jobboard.Request, jobboard.Entry),
+        "LogHandler": prose(jobboard.LogHandler),
         **{kind.__name__: [signature(kind.__name__, kind, "None"), *prose(kind)] for kind in _members.Member.__args__},
         "jobboard-worker": prose(_cli, flags()),
         "Worker": [*constructor(jobboard.Worker), *members(jobboard.Worker)],

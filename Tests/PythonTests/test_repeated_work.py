@@ -2,7 +2,6 @@
 
 import asyncio
 import os
-import re
 import shlex
 import subprocess
 import threading
@@ -268,7 +267,7 @@ def test_the_first_follow_up_too_many_is_warned_of_at_once(app, job_board, caplo
     assert job_board.client.get(handle).state == "TRASHED"
 
 
-def test_progress_that_a_rollback_would_outlive_is_warned_of(project, job_board):
+def test_progress_that_a_rollback_would_outlive_is_refused(project, job_board):
     pytest.importorskip("django")
     project.write(
         "script.py",
@@ -284,15 +283,16 @@ def test_progress_that_a_rollback_would_outlive_is_warned_of(project, job_board)
         databases = {name: {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"} for name in ("default", "other")}
         settings.configure(DATABASES=databases | {"unused": {"ENGINE": "a_missing_driver"}})
         tasks = {
-            "around": transaction.atomic("other")(lambda: step()),
+            "around": transaction.atomic("other")(lambda: step(lambda: print("has run"))),
             "checkpoint": transaction.atomic(lambda: jobboard.current().save_checkpoint(1)),
             "within": lambda: step(transaction.atomic(lambda: 1)),
         }
-        handles = [app.task(name=name)(function).post() for name, function in tasks.items()]
+        *refused, within = [app.task(name=name)(function).post() for name, function in tasks.items()]
         jobboard.Worker(app, until_idle=0).run()
-        assert [handle.result(0) for handle in (unconfigured, *handles)] == [0, 0, None, 1]
+        assert (unconfigured.result(0), within.result(0)) == (0, 1)
+        for job in map(app.client.get, refused):
+            assert (job.state, job.steps, job.checkpoint) == ("TRASHED", (), None) and "inside a transaction" in job.last_failure
         """,
     )
     status, output = project.run("script.py")
-    warned = {name for name in ("unconfigured", "around", "checkpoint", "within") if re.search(rf"{name} \S+ has stored", output)}
-    assert (status, warned) == (0, {"around", "checkpoint"}), output
+    assert status == 0 and "has run\n" not in output, output

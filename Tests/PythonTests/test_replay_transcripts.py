@@ -18,12 +18,15 @@ CASES = SHARED | DIFFERENCES | OWN
 class Player:
     """Stands in for the handler's threads and for the cluster. Each event is a method that yields the core's answers."""
 
-    def __init__(self, job):
+    def __init__(self, job, shows_deferrals):
         self.replay = Replay(job, {STEPS: {}})
         self.history = self.replay.history
         self.current = Branch(is_coroutine=False, is_handler=True, is_one_branch=True)
         self.branches = {}
+        self.inner = set()
         self.shows_digests = False
+        self.shows_marks = False
+        self.shows_deferrals = shows_deferrals
 
     def play(self, line):
         verb, words, options = parsed(line)
@@ -39,6 +42,14 @@ class Player:
     def on_digests(self):
         self.shows_digests = True
 
+    def on_show(self, _):
+        self.shows_marks = True
+
+    def marks(self, marks):
+        self.history.marks.note(marks)
+        for name, value in marks if self.shows_marks else ():
+            yield f"mark {name}" if value is True else f"mark $retry#parts:#calls value={','.join(value.values())}"
+
     def on_branch(self, name, kind="call"):
         new = Branch(is_coroutine=kind == "coroutine", is_handler=False, is_one_branch=kind != "thread")
         self.current = self.branches.setdefault(name, new)
@@ -47,13 +58,15 @@ class Player:
         if self.replay.later is not None and not self.branches:
             self.replay.later.note_alone()
 
-    def on_step(self, name):
-        step = self.replay.step(name, self.current, False)
+    def on_step(self, name, inside=None):
+        step = self.replay.step(name, self.current, bool(inside))
+        if inside:
+            self.inner.add(name)
         self.note_place()
         if step is not None:
             self.replay.end_step(name)
             yield f"replay {name}" + (" error=kept" if step.state == "failed" else value_text([step.value]))
-        elif (gate := self.replay.gate(name)) is not None:
+        elif not inside and (gate := self.replay.gate(name)) is not None:
             self.replay.end_step(name)
             self.replay.block(gate)
             yield f"wait {name}"
@@ -61,8 +74,8 @@ class Player:
             self.replay.end_step(name)
             yield f"wait {pause}"
         else:
-            self.replay.versions.warn_of_older_code()
             self.replay.admit_result(name)
+            yield from self.marks(self.replay.marks_before_step(name, bool(inside)))
             yield f"run {name}"
 
     def record(self, name, value):
@@ -74,6 +87,8 @@ class Player:
         self.replay.end_step(name)
 
     def on_raised(self, name):
+        if name in self.inner:
+            yield from self.marks(self.replay.marks_of_inner(name))
         self.history.note_result(NewStep.error(name, "Declined", "no"), "failed")
         yield f"record {name} error"
         self.replay.end_step(name)
@@ -89,7 +104,7 @@ class Player:
         if versions.find(step := versions.ask(name)) is None:
             self.replay.admit_result(step)
             yield self.record(step, not versions.has_passed(self.current))
-        yield f"replay {step}{value_text([versions.find(step)])}"
+        yield f"replay {step}{value_text([self.replay.answer(step)])}"
 
     def on_sleep(self, name, ms):
         return self.wait(self.replay.sleep, name, int(ms))
@@ -109,13 +124,12 @@ class Player:
     def wait(self, request, *arguments):
         has_company = bool(self.branches)
         if (wait := request(Asking(self.current, has_company, may_defer=True), *arguments)) is None:
-            yield "defer"
+            if self.shows_deferrals:
+                yield "defer"
             wait = request(Asking(self.current, has_company, may_defer=False), *arguments)
         self.note_place()
-        if wait.new:
-            self.replay.versions.warn_of_older_code()
-            if self.replay.admit(wait):
-                yield from self.send([wait])
+        if wait.new and self.replay.admit(wait):
+            yield from self.send([wait])
         if wait.pending:
             self.replay.block(wait)
         yield " ".join(["wait", *wait.names]) if wait.pending else self.outcome(wait)
@@ -131,6 +145,7 @@ class Player:
         return f"{text} index={results[0]}{value_text(results[1:])}" if wait.kind == "race" else text + value_text(results)
 
     def records(self, new):
+        yield from self.marks(self.replay.marks_before_waits(new))
         for each in new:
             names = self.replay.asked if self.shows_digests else []
             after = [f"after={name}" for name in names if digest_after(name) == each.digest]
@@ -162,17 +177,20 @@ class Player:
         if self.replay.suspend() and self.replay.reason_to_hold():
             yield "hold"
         elif self.replay.awaited:
-            yield from self.records(new for wait in self.replay.awaited for new in wait.missing)
+            yield from self.records([new for wait in self.replay.awaited for new in wait.missing])
             names, needs_all = self.replay.suspension()
             yield " ".join(["suspend", *(["any"] if not needs_all else ["all"] if len(names) > 1 else []), *names])
 
     def on_continue(self):
-        yield " ".join(["continue", *self.replay.restart()])
+        yield "hold" if self.replay.reason_not_to_end(is_complete=False) else " ".join(["continue", *self.replay.restart()])
+
+    def on_return(self):
+        yield "hold" if self.replay.reason_not_to_end(is_complete=True) else "consume"
 
 
 @pytest.mark.parametrize("title", CASES)
 def test_the_replay_core_follows_the_transcript(title):
-    player = Player(claim(CASES[title]))
+    player = Player(claim(CASES[title]), shows_deferrals=title in OWN)
     expected = events(CASES[title])
     assert [(line, player.play(line)) for line, _ in expected] == expected
 

@@ -178,7 +178,7 @@ def test_a_failed_attempt_ends_after_its_inner_steps_and_starts_no_more_of_them(
 
 def test_a_step_does_not_start_if_the_worker_stops_while_an_error_is_marked_as_handled(app, direct, monkeypatch):
     record, refund = Journal.record_handled, failing(0)
-    monkeypatch.setattr(Journal, "record_handled", lambda journal: (record(journal), worker.stop()))
+    monkeypatch.setattr(Journal, "record_handled", lambda self: (record(self), worker.stop()))
 
     @app.task
     def order():
@@ -223,17 +223,6 @@ def test_the_tasks_timeout_limits_the_code_between_steps_but_not_the_run(app, jo
     job_board.run_until_idle(app)
     assert "exceeded its timeout" in direct.get(handle).last_failure
     assert states(direct, handle) == {"slow": "done"}
-
-
-def test_a_step_that_never_returns_holds_its_job(app, direct, monkeypatch):
-    monkeypatch.setattr("jobboard._tasks.deadlines.STEP_CLEANUP", 0.1)
-    direct.configure(first_backoff=HOUR, longest_backoff=HOUR)
-    released = threading.Event()
-    handle = app.task(name="order")(lambda: current().step("ship", released.wait, timeout=0.05)).post()
-    jobboard.Worker(app, until_idle=0).run()
-    job = direct.get(handle)
-    released.set()
-    assert (job.held.reason, job.failures) == ("the step 'ship' has not returned 0.1 s after its timeout", 0)
 
 
 @pytest.mark.parametrize("style", ["threads", "asyncio", "group"])

@@ -98,3 +98,25 @@ def test_a_follow_up_that_misses_the_app_s_board_is_warned_of(tasks, job_board, 
         job_board.run_until_idle(here.app)
         assert (f"as a follow-up, here runs on the board {task.client.board}" in caplog.text) == is_warned
     assert there.client.count("complete") == 2
+
+
+@pytest.mark.parametrize("how", ["app", "task"])
+def test_an_on_trash_task_that_no_worker_of_the_board_may_know_is_refused(tasks, caplog, how):
+    here, there = tasks
+    other = jobboard.App("billing" if how == "app" else "shop")
+    refund = other.task(name="refund", board="billing" if how == "task" else None)(lambda n=0: n)
+    with pytest.raises(errors.InvalidArgument, match=r"as on_trash of here, refund .* lacks that task; .*using\(board="):
+        here.using(on_trash=refund).post()
+    assert here.client.count() == 0
+    neighbour = jobboard.App("shop").task(name="note")(lambda n=0: n)
+    for known in refund.using(board="shop"), neighbour, there:
+        here.using(on_trash=known).post()
+    assert caplog.text.count("as on_trash of here") == 1
+
+
+def test_so_is_such_a_follow_up(tasks, job_board):
+    app, refund = tasks[0].app, jobboard.App("billing").task(name="refund")(lambda: None)
+    handle = app.task(name="parent")(lambda: jobboard.current().post(refund)).post()
+    job_board.run_until_idle(app)
+    with pytest.raises(errors.JobFailed, match=r"as a follow-up, refund .* lacks that task"):
+        handle.result(0)

@@ -93,7 +93,7 @@ def cases(client):
 
     uuid, book = str(uuid4()), jobboard.Book(str(uuid4()), "b")
     limited = has(max_failures=3, max_lost_claims=4, max_run=None)
-    first = client.post("first", group="parts", key="taken", delay=HOUR)
+    first = client.post("t", group="parts", key="taken", delay=HOUR)
     return [
         # A schedule ignores these, with a warning.
         ({"uuid": uuid, "traceparent": TRACE}, lambda job: job.schedule or (job.uuid, job.traceparent) == (uuid, TRACE), None),
@@ -178,7 +178,7 @@ def test_mistakes_with_options_are_reported(direct, caplog):
         here.post()
 
 
-def test_nothing_replaces_another_thing_silently(job_board, caplog):
+def test_nothing_replaces_another_thing_silently(job_board):
     app = jobboard.App()
 
     def sender(channel, **options):
@@ -195,8 +195,33 @@ def test_nothing_replaces_another_thing_silently(job_board, caplog):
     handles = [mail.post("a"), sms.post("a")]
     job_board.run_until_idle(app)
     assert [handle.result(0) for handle in handles] == ["mail", "sms"]
-    mail.schedule(cron=RARELY).set("a"), mail.schedule(cron=RARELY).set("b")
-    assert "the schedule 'mail' replaces one" in caplog.text
+
+
+def test_a_task_is_registered_again_only_with_the_same_rules(app):
+    def pay():
+        pass
+
+    app.task(at_most_once=True)(pay), app.task(board="other", at_most_once=True, priority="high")(pay)
+    with pytest.raises(errors.InvalidArgument, match="pay is registered again with other options"):
+        app.task(board="third")(pay)
+    for board in "a", "b":
+        app.task(name="sync", board=board, backoff=lambda number, _: number)(pay)
+
+
+def test_a_second_schedule_without_a_name_is_refused(app, direct):
+    mail = app.task(name="mail")(lambda to: None)
+    with pytest.raises(errors.InvalidArgument, match="cron"):
+        mail.schedule(cron="never").set("a")
+    mail.schedule(every=86_400 * 300).set("a"), mail.schedule(every="300d").set(to="a")
+    for timing, to in ({"every": "300d"}, "b"), ({"cron": RARELY}, "a"):
+        with pytest.raises(errors.InvalidArgument, match=r"already scheduled mail .* give each a name"):
+            mail.schedule(**timing).set(to)
+    assert [(each.cron, each.job["details"]) for each in direct.schedules()] == [(None, {"to": "a"})]
+    direct.delete_schedule("mail")
+    mail.schedule(cron=RARELY).set("b")
+    mail.schedule("mail", cron=RARELY).set("c")
+    jobboard.App().task(name="mail")(lambda to: None).schedule(cron=RARELY).set("d")
+    assert [each.job["details"] for each in direct.schedules()] == [{"to": "d"}]
 
 
 def test_the_fixture_s_boards_share_settings_and_handles_are_found_on_each(job_board, direct):

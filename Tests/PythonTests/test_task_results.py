@@ -108,7 +108,7 @@ def test_bulk_cancel_and_restore_with_dependants(direct):
     child = direct.post("child", after=direct.post("root"))
     direct.start_bulk("cancel", "name=root")
     assert direct.wait(child, TIMEOUT).state == "TRASHED"
-    direct.start_bulk("restore", "name=root", with_dependants=True)
+    direct.start_bulk("restore", "name=root failure~cancelled", with_dependants=True)
     wait_for(lambda: direct.count() == 2)
 
 

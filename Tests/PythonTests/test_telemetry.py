@@ -8,7 +8,7 @@ from jobboard._nodes import TIMEOUT, wait_for
 pytestmark = pytest.mark.long
 
 TASKS = """
-    import asyncio, json, logging, os, signal, threading
+    import asyncio, contextlib, json, logging, os, signal, threading
     import jobboard, sentry_sdk
     from jobboard._worker import watch
     from opentelemetry import trace
@@ -78,6 +78,29 @@ TASKS = """
     def leaf():
         pass
 
+    def charge(what):
+        # Only its first attempt finds no file.
+        if not os.path.exists(uuid := jobboard.current().job.uuid):
+            write(uuid, "")
+            act(what)
+        raise KeyError
+
+    def order(what, secret):
+        run = jobboard.current()
+        run.step("reserve", int)
+        run.sleep("nap", 0)
+        with contextlib.suppress(jobboard.errors.StepFailed):
+            run.step("charge", lambda: charge(what), attempts=2, backoff=0)
+
+    async def async_order(what, secret):
+        run = jobboard.current()
+        await run.astep("reserve", int)
+        await run.asleep("nap", 0)
+        with contextlib.suppress(jobboard.errors.StepFailed):
+            await run.astep("charge", lambda: charge(what), attempts=2, backoff=0)
+
+    app.task(order), app.task(async_order), app.task(name="isolated_order", isolated=True)(order)
+
     def plain(what, secret):
         del secret
         act(what)
@@ -146,6 +169,25 @@ def test_runs_are_spans_and_failures_are_events(project, post, direct):
         assert crumbs == ([job.uuid] if job.uuid in [*known, *anonymous, stuck] else [])
         assert job.uuid != stuck or "in act" in event["extra"]["stack"]
         assert "hunter2" not in json.dumps(event)
+
+
+def test_each_attempt_of_a_step_is_a_span_and_an_event(project, post):
+    crashed = post("isolated_order", "crash")
+    firsts = {crashed: "Crash", post("order", "fail"): "ValueError", post("async_order", "fail"): "ValueError"}
+    status, output = project.start(*WORKER, "--until-idle", "0").wait(3 * TIMEOUT), project.output
+    assert status == 0 and "can't report" not in output, output
+    spans, events = read(project, "spans"), read(project, "events")
+    jobs = {span["context"]["span_id"]: span["attributes"].get("messaging.message.id") for span in spans}
+    for uuid, first in firsts.items():
+        steps = [(span["name"], span["attributes"]) for span in spans if jobs.get(span["parent_id"]) == uuid]
+        found = {(name, each["jobboard.attempt"]): each.get("error.type") for name, each in steps}
+        # A process that is killed loses its spans.
+        reserved = {} if uuid == crashed else {("reserve", 1): None}
+        assert found == {**reserved, ("charge", 1): first, ("charge", 2): "KeyError"} and len(steps) == len(found)
+        own = [event for event in events if event["tags"]["jobboard.uuid"] == uuid]
+        reported = [(event["tags"]["jobboard.attempt"], event["exception"]["values"][-1]["type"]) for event in own]
+        assert reported == [("1", first), ("2", "KeyError")]
+        assert own[1]["exception"]["values"][-1]["stacktrace"]["frames"][-1]["function"] == "charge"
 
 
 def test_a_run_that_outlasts_the_grace_period_is_exported(project, post):

@@ -215,6 +215,20 @@ def test_a_post_outside_a_step_or_an_invalid_name_holds_the_job_although_it_is_c
     assert direct.count() == 1
 
 
+def test_a_child_with_a_constant_key_holds_the_job_although_its_refusal_is_caught(app, job_board, direct):
+    report = app.task(name="report", key="report")(lambda user: None)
+
+    @app.task
+    def order():
+        assert current().step("reserve", pytest.fail) == 1
+        with contextlib.suppress(Exception):
+            current().call("report", report.job(7))
+
+    job = begun(direct, "order", checkpoint={"$steps": {"reserve": 1}})
+    assert "its key is constant" in held(job_board, app, job)
+    assert direct.count() == 1
+
+
 def test_threads_whose_waits_can_not_be_told_apart_hold_the_job(app, job_board, direct):
     @task(app, "threads")
     async def twins(calls):

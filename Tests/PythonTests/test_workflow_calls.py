@@ -58,7 +58,7 @@ def test_a_child_can_win_or_fail_a_race_and_losing_ones_are_cancelled(app, job_b
     assert won.result(0) == [2, 0.5]
     with pytest.raises(jobboard.JobFailed, match=r"'race\[2\]' is in the trash: ZeroDivisionError"):
         failed.result(0)
-    tied, detached, _ = (step.child.uuid for step in direct.steps(won))
+    tied, detached, _ = (step.child.uuid for step in direct.steps(won) if step.child)
     wait_for(lambda: direct.get(tied).state == "TRASHED")
     assert direct.get(detached).state == "UNCLAIMED"
 
@@ -215,19 +215,6 @@ def test_a_version_is_false_only_for_jobs_that_had_passed_it(app, job_board, dir
     job_board.run_until_idle(app)
     assert (passed.result(0), waiting.result(0), effects) == (False, True, [(1, "mail"), (2, "sms")])
     assert [step.value for step in direct.steps(waiting) if step.name == "$version:by-sms"] == [True]
-
-
-def test_older_code_warns_of_a_version_that_it_does_not_know(app, job_board, caplog):
-    @app.task
-    def rolled_back():
-        run = current()
-        run.job.steps or run.version("by-sms")
-        run.sleep("resume", 0)
-        run.step("one", int), run.step("two", int)
-
-    rolled_back.post()
-    job_board.run_until_idle(app)
-    assert len(warnings(caplog, "version 'by-sms'")) == 1
 
 
 @pytest.mark.long

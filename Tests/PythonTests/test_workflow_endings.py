@@ -43,7 +43,7 @@ def test_a_step_that_returns_early_because_it_is_lost_runs_again(app, direct, ti
         run = current()
         run.step("load", lambda: pool.submit(int).result())
         try:
-            return run.step("send", send)
+            return run.step("send", send, attempts=2)
         finally:
             has_ended.set()
 

@@ -39,19 +39,6 @@ def test_the_examples_of_backoffs_keys_payments_and_searches(job_board, direct):
     assert ([job.uuid for job in found["failed"]], found["waiting"]) == ([shipment.uuid], 1)
 
 
-def test_a_late_answer_does_not_approve_the_next_action(timed_job_board):
-    app, asked, done = jobboard.App(), {}, []
-    names = example("def review(", app=app, jobboard=jobboard, ask=asked.__setitem__, perform=done.append)
-    handle = names["review"].post(["delete", "deploy", "restart"])
-    timed_job_board.advance(app, "25h")
-    handle.signal(asked["delete"], True)
-    timed_job_board.advance(app, "1h")
-    assert (list(asked), done) == (["delete", "deploy"], [])
-    handle.signal(asked["deploy"], True)
-    timed_job_board.advance(app, "2d")
-    assert (handle.result(0), done) == (None, ["deploy"])
-
-
 @pytest.mark.long
 def test_a_test_clock_answers_as_soon_as_its_node_has_started():
     for _ in range(10):

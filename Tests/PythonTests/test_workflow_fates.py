@@ -144,7 +144,7 @@ def test_all_failed_children_of_call_all_are_named_as_unhandled(app, job_board, 
     invert = app.task(name="invert", max_failures=1)(lambda number: 1 / number)
     handle = app.task(name="t")(lambda: current().call_all("all", map(invert.job, [0, 1, 0]))).post()
     job_board.run_until_idle(app)
-    assert [step.unhandled for step in direct.steps(handle)] == [True, False, True]
+    assert [step.unhandled for step in direct.steps(handle) if step.child] == [True, False, True]
 
 
 def test_a_restore_and_a_purge_log_their_warnings(app, job_board, direct, caplog):
@@ -156,7 +156,7 @@ def test_a_restore_and_a_purge_log_their_warnings(app, job_board, direct, caplog
 
     handle = parent.post()
     job_board.run_until_idle(app)
-    done, failed = (step.child.uuid for step in direct.get(handle).steps)
+    done, failed = (step.child.uuid for step in direct.get(handle).steps if step.child)
     expected = direct.explain(failed).restore_warnings
     assert expected and direct.restore(failed).warnings == expected
     purged = direct.purge(done)

@@ -68,7 +68,7 @@ def test_a_run_sees_the_cancel_of_its_child_alone_while_it_works(app, job_board,
             caught.append(1)
 
         def cancel():
-            (step,) = wait_for(lambda: list(direct.steps(calls.run.job)))
+            step, *_ = wait_for(lambda: list(direct.steps(calls.run.job)))
             direct.cancel(step.child.uuid)
             wait_for(lambda: caught)
 

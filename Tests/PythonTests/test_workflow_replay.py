@@ -9,7 +9,7 @@ from jobboard import NewJob, NewStep, current
 from jobboard._core import digests
 from jobboard._nodes import TIMEOUT, wait_for
 from support import HOUR, working
-from workflow_support import STYLES, states, task, warnings
+from workflow_support import STYLES, states, steps_of, task, warnings
 
 
 def recorded(client, handle, *steps):
@@ -149,7 +149,7 @@ def test_gather_raises_the_same_error_in_every_run(app, job_board, direct):
 
     handle = both.post()
     job_board.run_until_idle(app)
-    for step in reversed(direct.get(handle).steps):
+    for step in reversed(steps_of(direct, handle)):
         direct.cancel(step.child.uuid)
         wait_for(lambda step=step: states(direct, handle)[step.name] == "failed")
         job_board.run_until_idle(app)
@@ -159,8 +159,8 @@ def test_gather_raises_the_same_error_in_every_run(app, job_board, direct):
 
 
 @STYLES
-@pytest.mark.parametrize(("later", "results"), [("cab", "CAB"), ("dcba", "DCBA"), ("axc", "ABC"), ("xca", "BCA"), ("abc", "ABC")])
-def test_children_are_found_by_their_details_in_any_order(app, job_board, style, later, results, caplog):
+@pytest.mark.parametrize(("later", "results"), [("cab", "CAB"), ("dcba", "DCBA"), ("abc", "ABC")])
+def test_children_are_found_by_their_details_in_any_order(app, job_board, style, later, results):
     upper = app.task(name="upper")(lambda file: file.upper())
 
     @task(app, style)
@@ -170,14 +170,16 @@ def test_children_are_found_by_their_details_in_any_order(app, job_board, style,
     handle = album.post()
     job_board.run_until_idle(app)
     assert handle.result(0) == list(results)
-    assert len(warnings(caplog, "matches no recorded child")) == ("x" in later)
 
 
-def test_a_single_child_whose_details_have_changed_is_not_called_again(app, job_board, caplog):
-    echo = app.task(name="echo")(lambda value: value)
-    handle = app.task(name="t")(lambda: current().call("echo", echo.job(len(current().job.steps)))).post()
+@pytest.mark.parametrize(("later", "results"), [("axc", "ABC"), ("xca", "BCA")])
+def test_children_without_fingerprints_give_their_results_to_others(app, job_board, direct, later, results, caplog):
+    upper = app.task(name="upper")(lambda file: file.upper())
+    handle = app.task(name="album")(lambda: current().call_all("all", map(upper.job, later))).post()
+    jobs = enumerate(map(upper.job, "abc"))
+    recorded(direct, handle, *(NewStep.child(f"all[{index}]", job)._with_digest(digests.of_child(job)) for index, job in jobs))
     job_board.run_until_idle(app)
-    assert (handle.result(0), len(warnings(caplog, "matches no recorded child"))) == (0, 1)
+    assert handle.result(0) == list(results) and warnings(caplog, "matches no recorded child")
 
 
 def test_a_child_s_digest_is_of_canonical_json():

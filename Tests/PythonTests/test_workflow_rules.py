@@ -129,18 +129,3 @@ def test_a_cancelled_job_can_be_restored_at_once_when_its_run_has_ended(app, job
     handle = plain.post()
     job_board.run_until_idle(app)
     assert direct.restore(handle).not_before is None
-
-
-def test_a_pools_thread_that_has_inherited_an_earlier_steps_context_can_post(app, job_board, direct, monkeypatch):
-    monkeypatch.setattr("jobboard._workflows.running_step._THREADS_INHERIT", True)
-
-    @app.task
-    def order():
-        run, inherited = current(), []
-        with ThreadPoolExecutor(1) as pool:
-            run.step("start", lambda: inherited.append(contextvars.copy_context()))
-            return run.step("mail", lambda: pool.submit(inherited[0].run, direct.post, "mail", delay=HOUR).result().name)
-
-    handle = order.post()
-    job_board.run_until_idle(app)
-    assert handle.result(0) == "mail"

@@ -109,7 +109,7 @@ def test_a_task_that_returns_while_its_thread_waits_is_suspended(app, job_board,
 @STYLES
 @pytest.mark.parametrize(("concurrency", "timeout", "runs"), [(2, None, 3), (1, None, 6), (2, HOUR, 6)])
 def test_a_run_with_many_steps_waits_for_its_child_if_that_harms_no_one(app, monkeypatch, style, concurrency, timeout, runs):
-    monkeypatch.setattr(polling, "_MANY_STEPS", 2)
+    monkeypatch.setattr(polling, "_MANY_STEPS", 4)
     for name in "_FOR_EACH_STEP", "_LONGEST_LINGER":
         monkeypatch.setattr(polling, name, HOUR)
     child, begun = app.task(name="child")(lambda number: number), []

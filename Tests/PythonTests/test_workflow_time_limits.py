@@ -12,7 +12,7 @@ from workflow_support import STYLES, states, task, warnings
 
 
 def relay(app, client, style, runs, steps):
-    """Each branch's step wakes the next branch, and lasts until that has begun its own step or is held."""
+    """Each branch's step wakes the next branch, and lasts until that has begun its own step or is postponed."""
 
     @task(app, style, max_run=HOUR, max_failures=1)
     async def mailing(calls):
@@ -21,11 +21,11 @@ def relay(app, client, style, runs, steps):
             if number < 3:
                 wait_for(lambda: len(calls.run._steps.open()) == 1)
                 client.signal(calls.run.job, f"go {number + 1}")
-                wait_for(lambda: number + 1 in steps or is_held(f"go {number + 1}"))
+                wait_for(lambda: number + 1 in steps or is_postponed(f"go {number + 1}"))
 
-        def is_held(name):
+        def is_postponed(name):
             step = calls.run._workflow.journal.history.steps.get(name)
-            return step is not None and step.state == "done" and calls.run._workflow.suspender.holds_waits()
+            return step is not None and step.state == "done" and calls.run._workflow.suspender.postpones_waits()
 
         async def branch(number):
             await calls.wait_for(f"go {number}")
@@ -45,7 +45,7 @@ def relay(app, client, style, runs, steps):
 @STYLES
 @pytest.mark.parametrize(("share", "run_count"), [(0.5, 1), (0, 2)])
 def test_only_a_run_that_nears_its_time_limit_is_suspended_between_branches(app, direct, monkeypatch, style, share, run_count):
-    monkeypatch.setattr(suspender, "_HOLD_FROM", share)
+    monkeypatch.setattr(suspender, "_POSTPONE_FROM", share)
     runs = []
     steps = []
     relay(app, direct, style, runs, steps)
@@ -53,8 +53,8 @@ def test_only_a_run_that_nears_its_time_limit_is_suspended_between_branches(app,
 
 
 @STYLES
-def test_a_step_that_has_not_followed_such_a_wait_holds_none_up(app, direct, monkeypatch, style):
-    monkeypatch.setattr(suspender, "_HOLD_FROM", 0)
+def test_a_step_that_has_not_followed_such_a_wait_postpones_none(app, direct, monkeypatch, style):
+    monkeypatch.setattr(suspender, "_POSTPONE_FROM", 0)
     heard = []
 
     @task(app, style, max_run=HOUR)
@@ -108,8 +108,8 @@ def test_a_step_that_has_read_lost_gets_a_warning_that_it_will_run_again(app, di
 
 
 @STYLES
-def test_a_step_that_grows_old_ends_the_hold(app, direct, monkeypatch, style):
-    monkeypatch.setattr(suspender, "_HOLD_FROM", 0)
+def test_a_step_that_grows_old_ends_the_postponement(app, direct, monkeypatch, style):
+    monkeypatch.setattr(suspender, "_POSTPONE_FROM", 0)
     steps = []
 
     @task(app, style, max_run=HOUR, max_failures=1)
@@ -119,7 +119,7 @@ def test_a_step_that_grows_old_ends_the_hold(app, direct, monkeypatch, style):
             direct.signal(calls.run.job, "short")
             workflow = calls.run._workflow
             wait_for(lambda: getattr(workflow.journal.history.steps.get("short"), "state", None) == "done")
-            steps.append(workflow.suspender.holds_waits())
+            steps.append(workflow.suspender.postpones_waits())
             calls.run._steps.calls["run long"].began -= HOUR / 5
             wait_for(lambda: "short" in steps)
 

@@ -11,8 +11,13 @@ import pytest
 STYLES = pytest.mark.parametrize("style", ["threads", "asyncio"])
 
 
+def steps_of(client, job):
+    """Without the marks of calls."""
+    return [step for step in client.steps(job) if not step.name.startswith(("$retry#parts:#calls:", "$retry#parts:#empty:"))]
+
+
 def states(client, job):
-    return {step.name: step.state for step in client.steps(job)}
+    return {step.name: step.state for step in steps_of(client, job)}
 
 
 def warnings(caplog, words):

@@ -5,6 +5,7 @@ import time
 from datetime import datetime
 
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z")
+_MARK = r"\$retry#parts:#calls:\w+"
 _TYPES = {str: "<string>", int: "<number>", float: "<number>"}
 # Text for people, which any release may reword, and values that no run repeats.
 _ALWAYS_VARIES = {"message", "detail", "title", "text", "summary", "request_id", "silent_ms", "expires_in_ms"}
@@ -13,7 +14,7 @@ _MEASURED_LATER = {"commit_p99_ms"}
 # Omitted until the first finished jobs have reached the disk.
 _STORED_LATER = {"finished_since"}
 #: The differences that the changelog lists: the first release's keys in the command line's output, and the rules of scripts. And
-#: once a cluster has left format 3, it no longer says why a job below a floor is not found.
+#: once a cluster has left format 3, it no longer says why a job below a floor is not found. The mark of a call takes a number.
 LISTED = re.compile(
     r"""(watch|history|log)\ .*\]\.who\ is\ missing
     | status\ .*\.(mended_blocks|mended_snapshots|waits_for|state_digest|room|cluster_room)\ is\ missing
@@ -21,6 +22,9 @@ LISTED = re.compile(
     | consume\ .*\]\.result\ is\ None,
     | step\ run\ .*--keep-error\ .*\.out\ is\ \[\{'type':\ 'CommandFailed'
     | work\ .*\.steps_version\ is\ 3,\ recorded\ 2
+    | (claim|steps|list)\ .*--board\ (orders|loops):\ .*\]\.(order|race)\ is\ \d+,
+    | history\ \S+039\ --board\ loops:\ .*\.(position|cursor)\ is
+    | .*explain.*\.reasons\ is\ .*'descendant_unclaimed'
     | GET\ /v1/boards/\w+-floor/.*\.error\.reason\ is\ missing""",
     re.VERBOSE,
 )
@@ -54,8 +58,18 @@ def masked(value, varies, key=None):
     return _time_placeholder(value) or value
 
 
+def _without_marks(value):
+    """The changelog lists the internal step that a call of children now adds, and that events name too."""
+    if isinstance(value, str):
+        return re.sub(f", {_MARK}", "", value)
+    if not isinstance(value, list):
+        return value
+    return [item for item in value if not (isinstance(item, dict) and re.match(_MARK, str(item.get("step") or item.get("name"))))]
+
+
 def differences(recorded, actual, path=""):
     """Yields a line for each difference. Objects may have more keys than were recorded."""
+    actual = _without_marks(actual)
     if isinstance(recorded, dict) and isinstance(actual, dict):
         for key, item in recorded.items():
             if key in _MEASURED_LATER and isinstance(actual.get(key, ""), int | float | None):

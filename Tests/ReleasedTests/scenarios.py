@@ -62,7 +62,7 @@ CLIENT_COMMANDS = [
     run(f"post later --uuid {B} --not-before {LATER} --key later -o json"),
     run(f"post later --uuid {B} --not-before {LATER} --key later -o id"),
     run(f"post other --uuid {B}"),
-    run(f"post newer --uuid {MISSING} --key later --on-conflict replace --delay 4h --details 2"),
+    run(f"post later --uuid {MISSING} --key later --on-conflict replace --delay 4h --details 2"),
     run("post --from - -o jsonl", stdin=job_lines(full_job(C), {"name": "a", "uuid": D}, {"name": "b", "uuid": E})),
     run(f"post once --uuid {F} --board mail --idempotency-key once"),
     run(f"post once --uuid {F} --board mail --idempotency-key once"),

@@ -56,7 +56,7 @@ def refusals(board):
         operation("record", "runs", steps=[wait(str(number)) for number in range(1000)]),
         *(operation("signal", name, name="paid") for name in ("done", "bad")),
         *(operation("claim", name) for name in ("woken", "waits")),
-        {"action": "post", "job": job("newer", key="k", on_conflict="replace")},
+        {"action": "post", "job": job("newer", key="k", on_conflict="replace") | {"name": "waits"}},
         {"action": "signal", "key": "unknown", "name": "paid"},
     ]
     shows = ["no step", "itself", "too_large", '"complete"', '"trashed"', "needs_newer_worker", '"suspended"', "not_found"]

@@ -43,13 +43,21 @@ def conversion(cluster, *nodes):
     return ["upgrade", "data", "--config", "cluster.json", *(f"n{node}" for node in nodes or cluster.nodes)]
 
 
+def migrated(step):
+    """As the changelog asks, a post says `same` or uses the name of its key's holder."""
+    if step.get("run", [])[:3] == ["post", "again", "--key"]:
+        return step | {"run": [*step["run"], "--on-conflict", "same"]}
+    is_debounced = isinstance(step.get("body"), dict) and step["body"].get("key") == "debounce"
+    return step | {"body": step["body"] | {"name": "debounced"}} if is_debounced else step
+
+
 class StoredCase(unittest.TestCase):
     def check_answers(self, cluster, reads, writes, node=None):
         talk = Conversation(cluster, node and cluster.nodes[node]["http_port"])
         self.renew_sessions(talk, writes)
         with ThreadPoolExecutor(3) as pool:
             found = [line for lines in pool.map(talk.check, reads) for line in lines]
-        found += [line for step in writes for line in talk.check(step)]
+        found += [line for step in writes for line in talk.check(migrated(step))]
         self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
 
     def renew_sessions(self, talk, writes):

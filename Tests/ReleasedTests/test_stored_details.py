@@ -88,6 +88,12 @@ def test_the_archive_and_its_backup_have_details_that_are_compressed_on_their_ow
         assert text("packed", "by-log").encode() not in block
 
 
+def rewrite_files(cluster: Cluster) -> None:
+    """Format 6 can erase everything but events, and must not call that a success."""
+    done = cluster.run(["erase-purged", "--yes"])
+    assert done.returncode == 4 and "the jobs are erased, but their events" in done.stderr, done
+
+
 def test_results_have_moved_before_the_snapshot_and_after_it(release: Path) -> None:
     with stored(release, "crowded") as cluster:
         (folder,) = folders(cluster)
@@ -96,7 +102,7 @@ def test_results_have_moved_before_the_snapshot_and_after_it(release: Path) -> N
         # With room to spare, only the logged command can have moved the others.
         cluster.settings["memory_bytes"] *= 4
         cluster.write_file()
-        cluster.start().succeed("erase-purged", "--yes")
+        rewrite_files(cluster.start())
         cluster.stop(1)
         for name, length in RESULTS.items():
             assert kinds_with(folder, text("log", f"result of {name}", length)) == {"finished"}
@@ -114,7 +120,7 @@ def test_a_backup_with_moved_results_restores(release: Path) -> None:
 def test_details_survive_new_snapshots_and_the_rewriting_of_their_files(release: Path, name: str) -> None:
     with stored(release, name) as cluster:
         old_files = set(cluster.folder.glob("n*/details-0*"))
-        cluster.start().succeed("erase-purged", "--yes")
+        rewrite_files(cluster.start())
         cluster.kill()
         assert old_files - set(cluster.folder.glob("n*/details-0*"))
         talk = Conversation(cluster.start())

@@ -101,6 +101,8 @@ def _without_warnings(explanation: bytes) -> bytes:
 def described(body):
     """A node's frame without what varies: times, ports, measurements and the wording of errors."""
     if body.startswith(_HELLO):
+        # Clients skip the sixth extension, which announces format 7.
+        body = re.sub(rb"(?s)(:\d+.)\x06(\x01.*\x07\x00)\x08\x00\Z", b"\\1\x05\\2", body)
         return {"number": "hello", "body": _text(re.sub(rb"(?s)\x04.\d+(\.\d+){5}", b"<history>", body))}
     reader = Reader(body)
     answer = {"tag": reader.take(1)[0], "number": reader.varint()}

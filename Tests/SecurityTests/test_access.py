@@ -16,12 +16,13 @@ ROLES = {
     "schedule": "setSchedule pauseSchedule resumeSchedule runSchedule deleteSchedule",
     "post": "postJobs",
     "work": "claimJob claimNext claimFromBoards finishJobs extendClaim abandonJob consumeJob trashJob openSession keepSession "
-    "closeSession registerEntity recordSteps continueJob windUpRun",
+    "closeSession registerEntity recordSteps continueJob windUpRun emitOutput",
     "read": "listJobs countJobs getBoard listBoards explainJob findExplanation getHistory findHistory listDependants "
     "watchEvents watchAllEvents listSessions listEntities getCluster getNodes getMetrics getRecentMetrics listGroups "
-    "getStoredJob",
-    "": "restoreJob purgeJob setJob releaseJob pauseBoard resumeBoard setBoard startBulk cancelBulk setGroupPolicy "
-    "deleteGroupPolicy restoreJobWithDependants restoreSteps",
+    "getStoredJob listStoredJobs followJob getAnswer",
+    # A post with a signal needs two roles.
+    "": "postWithSignal restoreJob purgeJob setJob releaseJob pauseBoard resumeBoard setBoard startBulk cancelBulk "
+    "setGroupPolicy deleteGroupPolicy restoreJobWithDependants restoreSteps",
 }
 NO_BOARD = {"getCaller", "getVersion", "openSession", "keepSession", "closeSession", "registerEntity"}
 # An exchange has a refusal for each operation instead.
@@ -48,6 +49,8 @@ BODIES = {
     "recordSteps": {"who": "w", "steps": [{"name": "a"}]},
     "continueJob": {"who": "w"},
     "windUpRun": {"who": "w", "ended": True},
+    "emitOutput": {"who": "w", "first": 0},
+    "postWithSignal": {"job": {"name": "a"}, "name": "s"},
     "signalJob": {"name": "s"},
     "signalByKey": {"key": "none", "name": "s"},
     "restoreSteps": {"afresh": True},
@@ -84,7 +87,7 @@ def test_each_route_with_each_role_without_a_token_and_for_another_board(cluster
 
         def refusal(token, path=path, method=method, body=body):
             url = path.format(**PATH | ({"id": held} if method == "get" else {}))
-            url += "?every_ms=1000" if path.endswith("/schedule-times") else ""
+            url += {"schedule-times": "?every_ms=1000", "answer": "?request=r"}.get(path.rpartition("/")[2], "")
             response = cluster.ask(url, token, body, method=method.upper(), node=2)
             assert response.status != 400 and response.status < 500, (path, response.text)
             return response.status if response.status in (401, 403) else None

@@ -1,5 +1,6 @@
 """Tokens that are revoked, expired, wrong or passed on."""
 
+import hashlib
 import json
 import re
 import subprocess
@@ -38,6 +39,28 @@ def test_a_revoked_token_ends_its_connections_waits_and_streams(cluster):
     assert len(json.load(bystander.getresponse())["jobs"]) == 1
     assert cluster.ask("/v1/boards/left/count?state=UNCLAIMED", cluster.admin).json["count"] == 1
     assert sum(cluster.status(node)["security"]["refused"]["unauthorized"] for node in (1, 2, 3)) >= refused + 3
+
+
+def test_the_last_token_takes_its_sessions_claims_along_even_under_a_new_leader(cluster):
+    def claim(token):
+        session = cluster.ask("/v1/sessions", token, {"who": "w", "ttl_ms": 86_400_000}).json["token"]
+        cluster.ask("/v1/boards/owned/jobs", cluster.admin, {"name": "a"})
+        return cluster.ask("/v1/boards/owned/claim", token, {"who": "w", "session": session}).json["jobs"][0]["uuid"]
+
+    def state(job):
+        return cluster.ask(f"/v1/boards/owned/jobs/{job}", cluster.admin).json.get("state")
+
+    def revoke_token(name, token):
+        cluster.revoke(name, "--id", hashlib.sha256(token.encode()).hexdigest()[:8])
+
+    old, only = (cluster.known_token(name, "--roles", "work") for name in ("rotated", "dismissed"))
+    kept, lost = claim(old), claim(only)
+    cluster.output("transfer-leader", *cluster.acting("admin"))
+    cluster.known_token("rotated")
+    revoke_token("rotated", old)
+    revoke_token("dismissed", only)
+    wait_for(lambda: state(lost) == "UNCLAIMED")
+    assert state(kept) == "CLAIMED"
 
 
 @pytest.mark.long

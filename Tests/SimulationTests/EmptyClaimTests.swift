@@ -19,7 +19,8 @@ import WireFormat
 
     @Test func `a copy that comes late gets nothing as the first did`() throws {
         var node = try LoneNode()
-        let (worker, poster) = (try node.session(), try node.session())
+        let worker = try node.session()
+        let poster = try node.session()
         #expect(jobs(node.answered(Self.claim(worker, 1))) == 0)
         node.ask(Self.post(poster, 1))
         #expect(jobs(node.answered(Self.claim(worker, 1), on: 2)) == 0, "the copy claimed a job that no worker knows of")
@@ -34,7 +35,8 @@ import WireFormat
 
     @Test func `a copy that waited longer gets nothing as the first did`() throws {
         var node = try LoneNode()
-        let (worker, poster) = (try node.session(), try node.session())
+        let worker = try node.session()
+        let poster = try node.session()
         let first = node.ask(Self.claim(worker, 1), wait: 100)
         let copy = node.ask(Self.claim(worker, 1), wait: 5000, on: 2)
         node.pass(milliseconds: 200)
@@ -47,7 +49,8 @@ import WireFormat
 
     @Test func `a copy of a claim in flight gets what the first gets`() throws {
         var node = try LoneNode()
-        let (worker, poster) = (try node.session(), try node.session())
+        let worker = try node.session()
+        let poster = try node.session()
         node.ask(Self.post(poster, 1))
         node.isSlow = true
         let first = node.ask(Self.claim(worker, 1))
@@ -62,7 +65,9 @@ import WireFormat
 
     @Test func `a claim whose wait ends gets the job that claims in flight leave`() throws {
         var node = try LoneNode()
-        let (greedy, worker, poster) = (try node.session(), try node.session(), try node.session())
+        let greedy = try node.session()
+        let worker = try node.session()
+        let poster = try node.session()
         node.ask(Self.post(poster, 1))
         node.ask(Self.post(poster, 2, priority: .high))
         node.isSlow = true
@@ -77,7 +82,8 @@ import WireFormat
 
     @Test func `a copy that waited while the first was served gets the same`() throws {
         var node = try LoneNode()
-        let (worker, poster) = (try node.session(), try node.session())
+        let worker = try node.session()
+        let poster = try node.session()
         let first = node.ask(Self.claim(worker, 1), wait: 5000)
         let copy = node.ask(Self.claim(worker, 1), wait: 300, on: 2)
         node.ask(Self.post(poster, 1))

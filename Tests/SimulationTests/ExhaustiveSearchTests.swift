@@ -8,7 +8,10 @@ import Testing
 @Suite struct ExhaustiveSearchTests {
     static func bounds(_ change: (inout SearchBounds) -> Void) -> SearchBounds {
         var bounds = SearchBounds()
-        (bounds.proposals, bounds.crashes, bounds.timeouts, bounds.messages) = (0, 0, 1, 3)
+        bounds.proposals = 0
+        bounds.crashes = 0
+        bounds.timeouts = 1
+        bounds.messages = 3
         change(&bounds)
         return bounds
     }
@@ -16,13 +19,41 @@ import Testing
     @Test(
         .proof,
         arguments: [
-            ("an election", bounds { ($0.terms, $0.messages) = (1, 2) }, 1),
             (
-                "a crash at any point of a write", bounds { ($0.start, $0.proposals, $0.crashes, $0.timeouts) = (.led, 1, 1, 0) },
+                "an election",
+                bounds {
+                    $0.terms = 1
+                    $0.messages = 2
+                }, 1
+            ),
+            (
+                "a crash at any point of a write",
+                bounds {
+                    $0.start = .led
+                    $0.proposals = 1
+                    $0.crashes = 1
+                    $0.timeouts = 0
+                },
                 2
             ),
-            ("a leader crashes", bounds { ($0.start, $0.proposals, $0.crashes, $0.messages) = (.led, 1, 1, 1) }, 3),
-            ("a read while a leader is deposed", bounds { ($0.start, $0.reads, $0.timeouts, $0.messages) = (.led, 1, 2, 1) }, 2),
+            (
+                "a leader crashes",
+                bounds {
+                    $0.start = .led
+                    $0.proposals = 1
+                    $0.crashes = 1
+                    $0.messages = 1
+                }, 3
+            ),
+            (
+                "a read while a leader is deposed",
+                bounds {
+                    $0.start = .led
+                    $0.reads = 1
+                    $0.timeouts = 2
+                    $0.messages = 1
+                }, 2
+            ),
         ])
     func `every world in small bounds is good`(what: String, bounds: SearchBounds, committed: Int) throws {
         var search = ExhaustiveSearch(bounds)
@@ -40,13 +71,21 @@ import Testing
         #expect(report.isExhausted && report.returns > 0 && report.led > 0 && report.longestCommitted == 3, "\(report)")
     }
 
-    private static let loss = bounds { ($0.start, $0.losses, $0.terms, $0.timeouts, $0.messages) = (.led, 1, 6, 2, 1) }
+    private static let loss = bounds {
+        $0.start = .led
+        $0.losses = 1
+        $0.terms = 6
+        $0.timeouts = 2
+        $0.messages = 1
+    }
 
     @Test(.proof) func `the word of one is not enough`() throws {
         // Without skipping terms, fewer elections suffice to show the problem. With so few, nothing breaks if all peers are
         // heard.
         var weakened = Self.loss
-        (weakened.skipsNoTerms, weakened.proposals, weakened.timeouts) = (true, 1, 1)
+        weakened.skipsNoTerms = true
+        weakened.proposals = 1
+        weakened.timeouts = 1
         var strict = ExhaustiveSearch(weakened)
         #expect(try strict.run().isExhausted)
         weakened.learnsFromOne = true
@@ -58,7 +97,8 @@ import Testing
     /// It may have elected a leader in the newest term that its peers report, and must not elect another one there.
     @Test(.proof) func `a node that lost its vote must abstain where it may have voted`() throws {
         var weakened = Self.loss
-        (weakened.votesAgain, weakened.start) = (true, .empty)
+        weakened.votesAgain = true
+        weakened.start = .empty
         var search = ExhaustiveSearch(weakened)
         let failure = try #require(throws: SearchFailure.self) { try search.run() }
         #expect(failure.path.contains { $0.contains("is being repaired") }, "\(failure)")
@@ -102,8 +142,13 @@ import Testing
     }
 
     @Test func `a search is the same every time`() throws {
-        let bounds = Self.bounds { ($0.depth, $0.timeouts, $0.crashes) = (6, 2, 1) }
-        var (first, second) = (ExhaustiveSearch(bounds), ExhaustiveSearch(bounds))
+        let bounds = Self.bounds {
+            $0.depth = 6
+            $0.timeouts = 2
+            $0.crashes = 1
+        }
+        var first = ExhaustiveSearch(bounds)
+        var second = ExhaustiveSearch(bounds)
         let report = try first.run()
         #expect(try report == second.run() && !report.isExhausted && report.depth == 6)
     }
@@ -117,7 +162,12 @@ import Testing
 
     @Test(.proof) func `a disk that lies makes a node vote twice`() throws {
         let weakened = Self.bounds {
-            ($0.diskLies, $0.checksPromises, $0.crashes, $0.timeouts, $0.terms, $0.messages) = (true, false, 1, 2, 1, 1)
+            $0.diskLies = true
+            $0.checksPromises = false
+            $0.crashes = 1
+            $0.timeouts = 2
+            $0.terms = 1
+            $0.messages = 1
         }
         var search = ExhaustiveSearch(weakened)
         let failure = try #require(throws: SearchFailure.self) { try search.run() }
@@ -126,8 +176,12 @@ import Testing
 
     @Test(.proof) func `a disk that lies loses what was committed`() throws {
         let weakened = Self.bounds {
-            ($0.start, $0.diskLies, $0.checksPromises) = (.led, true, false)
-            ($0.proposals, $0.crashes, $0.messages) = (1, 1, 1)
+            $0.start = .led
+            $0.diskLies = true
+            $0.checksPromises = false
+            $0.proposals = 1
+            $0.crashes = 1
+            $0.messages = 1
         }
         var search = ExhaustiveSearch(weakened)
         let failure = try #require(throws: SearchFailure.self) { try search.run() }
@@ -154,8 +208,18 @@ import Testing
     /// If the hash left out something relevant, two different worlds would count as one, and the search would skip states. So
     /// worlds with equal hashes must have the same successors.
     @Test(arguments: [
-        bounds { ($0.start, $0.reads, $0.beats, $0.cuts, $0.proposals) = (.led, 1, 1, 1, 1) },
-        bounds { ($0.crashes, $0.timeouts, $0.repeats) = (1, 2, 1) },
+        bounds {
+            $0.start = .led
+            $0.reads = 1
+            $0.beats = 1
+            $0.cuts = 1
+            $0.proposals = 1
+        },
+        bounds {
+            $0.crashes = 1
+            $0.timeouts = 2
+            $0.repeats = 1
+        },
     ])
     func `worlds that are held to be one have the same future`(bounds: SearchBounds) throws {
         func future(_ world: SearchWorld) throws -> Set<CanonicalHash> {

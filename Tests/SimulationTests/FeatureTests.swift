@@ -46,7 +46,9 @@ import Testing
     ])
     func `a run has the formats of its plan`(first: DataFormat, upgradeEvery: Int, expected: Feature) throws {
         var plan = FaultPlan()
-        (plan.firstFormat, plan.upgradeEvery, plan.calmEvents) = (first, UInt64(upgradeEvery), 5)
+        plan.firstFormat = first
+        plan.upgradeEvery = UInt64(upgradeEvery)
+        plan.calmEvents = 5
         var features = FeatureCoverage()
         for seed in 1...2 as ClosedRange<UInt64> {
             var cluster = SimulatedCluster(seed: seed, nodes: 3, plan: plan)

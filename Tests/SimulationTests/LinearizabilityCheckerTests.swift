@@ -230,8 +230,10 @@ private func answer(_ words: [String], _ operation: Operation) throws -> Operati
         func add(_ client: String, _ action: Operation.Action, _ id: JobID, _ answer: Operation.Answer, _ fence: UInt64? = nil) {
             let now = UInt64(operations.count) * 10
             var operation = Operation(client: client, action, jobs: action == .claimNext ? [] : [id], called: now)
-            (operation.returned, operation.answer) = (now + 35, answer)
-            (operation.who, operation.fence) = (client, fence)
+            operation.returned = now + 35
+            operation.answer = answer
+            operation.who = client
+            operation.fence = fence
             operations.append(operation)
         }
         for number in 1...20_000 as ClosedRange<UInt64> {

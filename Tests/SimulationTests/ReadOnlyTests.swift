@@ -29,7 +29,8 @@ import WireFormat
                 settings: settings,
                 options: EventLogOptions(segmentBytes: 64 << 10), seed: 1, now: Moment(monotonic: 0, wall: 0))
             guard case .whole(let node) = found else { throw EventLogError(.damaged, "a new folder is damaged") }
-            (engine, log) = (node.engine, node.log)
+            engine = node.engine
+            log = node.log
             _ = try step([.connectionOpened(1)])
             while !engine.replica.isTermStartCommitted, time < 10_000 { _ = try step([.tick]) }
             let presentation = Request.session(
@@ -43,7 +44,8 @@ import WireFormat
 
         /// Runs turns until the node has nothing more to do, and returns the answers to clients.
         mutating func step(_ inputs: [EngineInput]) throws -> [Response] {
-            var (waiting, answers) = (inputs, [Response]())
+            var waiting = inputs
+            var answers = [Response]()
             while !waiting.isEmpty {
                 time += 10
                 var effects: [EngineEffect] = []

@@ -24,7 +24,8 @@ import Testing
     /// Runs only seeds that draw a pair which is still missing, until none is. A short sweep can miss a rare pair by chance.
     private static func hunt(_ pairs: [FeatureCoverage.Pair], nodes: Int, from first: UInt64, runs: Int) -> [FeatureCoverage.Pair]
     {
-        var (missing, left) = (pairs, runs)
+        var missing = pairs
+        var left = runs
         for seed in first..<first + 100_000 where left > 0 && missing.contains(where: { $0.isDrawn(by: seed) }) {
             missing = sweep(nodes: nodes, seeds: [seed]).features.neverReached.filter(missing.contains)
             left -= 1
@@ -41,20 +42,31 @@ import Testing
         #expect(pair.count == 1 && Self.hunt(pair, nodes: 3, from: 1, runs: 40).isEmpty)
     }
 
+    /// Runs seeds with the feature, and more of them while points are missing: any change of the code changes what a seed meets.
+    private static func missing(_ points: [CoveragePoint], with feature: Feature, atLeast runs: Int) -> [CoveragePoint] {
+        let seeds = (1...1000 as ClosedRange<UInt64>).filter(feature.isDrawn)
+        var missing = points
+        for (run, seed) in seeds.prefix(40).enumerated() where run < runs || !missing.isEmpty {
+            let coverage = sweep(nodes: 3, seeds: [seed]).coverage
+            missing.removeAll { coverage[$0] > 0 }
+        }
+        return missing
+    }
+
     @Test func `workflows finish through the faults, beside an old worker`() {
-        let seeds = (1...1000 as ClosedRange<UInt64>).filter { Feature.workflows.isDrawn(by: $0) }
-        let coverage = Self.sweep(nodes: 3, seeds: seeds.prefix(8)).coverage
         let points: [CoveragePoint] = [
             .suspensions, .signalsReceived, .childrenEnded, .hooksFired, .stepsReset, .jobsSetAside, .racesWon, .jobsContinued,
             .stepsRecordedLate, .hooksHeldBack, .signalsMissed, .attemptsRepeated, .workflowsHeld,
         ]
-        var missing = points.filter { coverage[$0] == 0 }
-        // Any change of the code changes what a seed meets.
-        for seed in seeds.dropFirst(8).prefix(32) where !missing.isEmpty {
-            let more = Self.sweep(nodes: 3, seeds: [seed]).coverage
-            missing.removeAll { more[$0] > 0 }
-        }
-        #expect(missing == [])
+        #expect(Self.missing(points, with: .workflows, atLeast: 8) == [])
+    }
+
+    @Test func `chats lose no message, value or answer through the faults`() {
+        let points: [CoveragePoint] = [
+            .successors, .futileSuccessors, .valuesRepeated, .gapsEmitted, .stepsFailed, .stepBackoffsEnded,
+            .valuesVoided, .dropsTold, .jobsFollowed, .answersRead, .requestsUnanswered, .readersWoken,
+        ]
+        #expect(Self.missing(points, with: .conversations, atLeast: 3) == [])
     }
 
     @Test(.proof) func `nothing is lost or doubled whatever goes wrong, with every pair of features`() async {

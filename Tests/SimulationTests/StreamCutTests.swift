@@ -43,7 +43,8 @@ import Testing
         /// the old leader was elected again.
         mutating func watch() throws -> (successor: UInt64?, wins: Int) {
             let start = cluster.time
-            var (successor, wins): (UInt64?, Int) = (nil, 0)
+            var successor: UInt64? = nil
+            var wins: Int = 0
             var wasLeader = true
             while cluster.time < start + 8_000_000 {
                 try cluster.advance(until: cluster.time + 10_000)

@@ -51,7 +51,8 @@ import WireFormat
 
     @Test func `all are asked until two say the same`() throws {
         var voter = try Voter()
-        let (ours, parted) = (Self.name(voter.last, 1), Self.name(voter.last, 2))
+        let ours = Self.name(voter.last, 1)
+        let parted = Self.name(voter.last, 2)
         let first = voter.step(.snapshotCorrupted(1, nil))
         #expect(Self.isQuestion(first, .askContentsAt(1)))
         #expect(voter.step(.transfer(from: NodeID(2), .contents(ours, table: []))).isEmpty, "one answer is not enough")

@@ -35,7 +35,8 @@ import Testing
         let reference = cluster.checker.reference
         let event = try #require(reference.events.last { $0.job == job.id })
         func violation(_ body: (inout WorkflowCheck, inout Coverage) throws -> Void) -> String? {
-            var (check, coverage) = (reference.workflows, Coverage())
+            var check = reference.workflows
+            var coverage = Coverage()
             do {
                 try body(&check, &coverage)
                 try check.take(event, in: .newest, &coverage)

@@ -4,9 +4,9 @@ import Testing
 /// No code branches on the text of a message: a new wording would change what it does. Errors have a code or a cause instead.
 ///
 /// The exceptions are the places that translate a sentence which arrives as nothing else: from a released format
-/// (`JobboardError+Wording`, the `reason` of a repair, a job's `dependency failed`), from ArgumentParser, from BoringSSL, or
-/// from a node's standard error. `Machine` looks for a key of `/proc/cpuinfo` that has two words, and the simulator for the
-/// name of the budget in a refusal.
+/// (`JobboardError+Wording`, the `reason` of a repair, a job's `dependency failed`, `cancelled` and `outcome unknown`),
+/// from ArgumentParser, from BoringSSL, or from a node's standard error. `Machine` looks for a key of `/proc/cpuinfo` that
+/// has two words, and the simulator for the name of the budget in a refusal.
 struct MessageBranchTests {
     private static let message = #"(?i:message|(?<!Value)description|reason|failure|trouble|problem|cause|error|lastLine)"#
     private static let search =

@@ -23,11 +23,33 @@ struct SizeTests {
     /// The two types that connect all parts of the core. New rules go into parts that own their state.
     private static let roots = ["BoardMachine", "Engine"]
 
-    @Test func `no file of code has more than 350 lines`() {
+    /// Comments don't count, so that explaining something never forces a split.
+    @Test func `no file has more than 350 lines of code`() {
         for file in SourceTree.swift + SourceTree.otherCode {
-            let count = file.lines.count - (file.text.hasSuffix("\n") ? 1 : 0)
+            let count = file.lines.count - Self.linesOfComments(in: file) - (file.text.hasSuffix("\n") ? 1 : 0)
             #expect(count <= Self.maxLines, "\(file.path): split it, each part named after what it is about")
         }
+    }
+
+    private static func linesOfComments(in file: SourceTree.File) -> Int {
+        let isPython = ![".swift", ".go", ".ts"].contains(where: file.path.hasSuffix)
+        let quotes = "\"\"\""
+        var isOpen = false
+        return file.lines.count { line in
+            let text = line.drop { $0 == " " || $0 == "\t" }
+            let opens = isPython ? text.hasPrefix(quotes) && text.dropFirst(3).first?.isLetter == true : text.hasPrefix("/*")
+            guard isOpen || opens else { return text.hasPrefix(isPython ? "#" : "//") }
+            isOpen = !text.dropFirst(isOpen ? 0 : 2).contains(isPython ? quotes : "*/")
+            return true
+        }
+    }
+
+    @Test(arguments: [
+        ("a.py", "# Why.\n\"\"\"One line.\"\"\"\na = 1\n\"\"\"Two\nlines.\"\"\"\nb = 2", 4),
+        ("a.ts", "/** One. */\na\n/**\n *\n */\n  * 2\n// Why.", 5),
+    ])
+    func `comments are told from code`(path: String, text: String, comments: Int) {
+        #expect(Self.linesOfComments(in: SourceTree.File(path: path, text: text)) == comments)
     }
 
     @Test(arguments: [".py", ".go", ".ts", "Scripts/compare-speed"])
@@ -102,17 +124,11 @@ private struct TypeDeclaration {
     /// All types of a file, the inner ones before the outer one. Relies on the formatter: members are indented by four spaces
     /// more than their type.
     static func all(in file: SourceTree.File) -> [TypeDeclaration] {
-        var (found, open) = ([TypeDeclaration](), [TypeDeclaration]())
-        var isText = false
-        for line in file.lines {
+        var found: [TypeDeclaration] = []
+        var open: [TypeDeclaration] = []
+        for (_, line) in file.linesOfCode {
             let code = line.drop { $0 == " " }
-            // Declarations in the lines of a text don't count.
-            if isText {
-                isText = !code.hasPrefix("\"\"\"")
-                continue
-            }
-            isText = code.hasSuffix("\"\"\"")
-            guard !code.isEmpty, !code.hasPrefix("//") else { continue }
+            guard !code.isEmpty else { continue }
             let indentation = line.utf8.count - code.utf8.count
             while let last = open.last, indentation <= last.indentation { found.append(open.removeLast()) }
             let (keyword, rest) = declaration(code)

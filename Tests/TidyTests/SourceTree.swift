@@ -11,6 +11,17 @@ struct SourceTree {
         /// The last part of the path, without its extension.
         var name: String { String(path.split(separator: "/").last!.split(separator: ".").first!) }
         var lines: [Substring] { text.split(separator: "\n", omittingEmptySubsequences: false) }
+
+        /// The lines of a Swift file with their numbers, without comments and the texts that span lines.
+        var linesOfCode: [(number: Int, line: Substring)] {
+            var isText = false
+            return zip(1..., lines).filter { _, line in
+                let code = line.drop { $0 == " " }
+                let wasText = isText
+                isText = wasText ? !code.hasPrefix("\"\"\"") : code.hasSuffix("\"\"\"")
+                return !wasText && !code.hasPrefix("//")
+            }
+        }
     }
 
     static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()

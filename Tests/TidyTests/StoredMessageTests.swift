@@ -8,6 +8,7 @@ struct StoredMessageTests {
         "BoardState/Rules/", "BoardState/Sessions/", "BoardState/Bulk/", "BoardRules/Bulk/BulkRequest",
         "BoardRules/Bulk/BulkOperation", "BoardState/Boards/", "BoardState/Groups/", "BoardState/Schedules/",
         "BoardState/Dependencies/", "BoardState/Workflows/", "BoardState/Validation/", "BoardState/Explanations/",
+        "BoardState/Conversations/BoardMachine+Requests",
     ]
 
     /// The string literals of Swift code, with `%` for each interpolation. Literals that are joined with `+` count as one.

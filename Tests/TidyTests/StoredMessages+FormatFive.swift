@@ -10,9 +10,9 @@ extension StoredMessages {
         "first needs at least one step, and takes only sleeps, signals and children",
         "give at least one step, or say that the run has ended",
         "it will repeat the work of its % %, which was compensated by job %", "child", "descendant",
-        "its caller % was compensated by job %, which won't undo this job's work", "its error",
+        "its caller % was compensated by %, which won't undo this job's work", "its error",
         "its on_trash job % still needs its steps", "its timeout", "its worker lost the claim", "job % has no run to wind up",
-        "job % on board % still needs its result", "max_failures_is_default goes with max_failures",
+        "% still needs its result", "max_failures_is_default goes with max_failures",
         "the signal '%'% not received; a loop keeps its signals with continue_with", "true", "unhandled",
         "unread",
     ]

@@ -19,7 +19,9 @@ struct WordTests {
     /// The words of a text in lower case, those of identifiers one by one (`isHandOver`: is, hand, over), with their lines.
     static func words(of text: String) -> [(word: [UInt8], line: Int)] {
         var found: [(word: [UInt8], line: Int)] = []
-        var (word, line, wasLower) = ([UInt8](), 1, false)
+        var word = [UInt8]()
+        var line = 1
+        var wasLower = false
         func end() {
             if !word.isEmpty { found.append((word, line)) }
             word.removeAll(keepingCapacity: true)

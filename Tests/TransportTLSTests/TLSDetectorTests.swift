@@ -50,7 +50,8 @@ import WireFormat
     }
 
     @Test(arguments: [1, 2] as [UInt64]) func `data is sent only to the node that was dialled`(dialled: UInt64) throws {
-        let (channel, own) = (try server(try identity(1)), try identity(3))
+        let channel = try server(try identity(1))
+        let own = try identity(3)
         let client = try MemoryTLS(TLSDialer(node: { own }, use: .dialAsNode, to: dialled))
         client.send([7])
         for _ in 0..<2 {
@@ -62,11 +63,13 @@ import WireFormat
     }
 
     @Test func `handshakes are spread over rounds, and accepting pauses meanwhile`() throws {
-        let (own, steps) = (try identity(1), SecurityLimits.handshakeSteps)
+        let own = try identity(1)
+        let steps = SecurityLimits.handshakeSteps
         var pauses: [Bool] = []
         let pacer = HandshakePacer(loop: loop) { pauses.append($0) }
         let client = try MemoryTLS(TLSDialer(node: { own }, use: .dialAsClient, to: nil))
-        let (hello, channels) = (client.takeOutput(), try (0..<3 * steps).map { _ in try server(own, pacer) })
+        let hello = client.takeOutput()
+        let channels = try (0..<3 * steps).map { _ in try server(own, pacer) }
         for channel in channels { try channel.writeInbound(ByteBuffer(bytes: hello)) }
         for _ in 0..<3 {
             #expect(try channels.count { try !output($0).isEmpty } == steps)

@@ -42,7 +42,8 @@ import WireFormat
             }
             if case .read(.entities(let board, _, _), _) = request { elsewhere = board == nil }
             for role in [AccessRoles.read, .post, .work, .admin, .cancel, .schedule, .signal] {
-                let (isAllowed, rule) = (role == .admin || roles.contains(role), request.accessRule)
+                let isAllowed = role == .admin || roles.contains(role)
+                let rule = request.accessRule
                 var grant = Grant(principal: "p", roles: role)
                 #expect((grant.refusal(of: rule) == nil) == isAllowed, "\(kind(of: request)) as \(role.names)")
                 grant.boards = ["a board that no request names"]
@@ -58,7 +59,8 @@ import WireFormat
     @Test func `the rule's board is the command's, and every owner's name is checked`() {
         let grant = Grant(principal: "p", roles: .work, whoPrefix: "a prefix that no name has")
         for case .write(let call, let sending) in requests {
-            let (rule, facts) = (Request.write(call, sending).accessRule, call.command.facts)
+            let rule = Request.write(call, sending).accessRule
+            let facts = call.command.facts
             if let board = facts.board { #expect(rule.scope == .board(board)) }
             if facts.who != nil { #expect(grant.refusal(of: rule) != nil, "\(call.command)") }
         }
@@ -69,7 +71,8 @@ import WireFormat
         for role in [AccessRoles.read, .post, .work, .admin] {
             let operations = dice.operations()
             for boards in [nil, ["a board that no request names"]] {
-                var (grant, screened) = (Grant(principal: "p", roles: role), operations)
+                var grant = Grant(principal: "p", roles: role)
+                var screened = operations
                 grant.boards = boards
                 let alone = operations.map { Request.write(SessionCommand(operation: $0), Sending(term: 1)).accessRule }
                 let refusals = alone.map { grant.refusal(of: $0) }
@@ -92,6 +95,7 @@ import WireFormat
         let needs: [(WorkflowCommand, AccessRoles)] = [
             (.record(StepRequest(claim, steps: steps)), .work),
             (.signal(board: "a", to: .key("k"), name: "s", value: []), .signal),
+            (.signal(board: "a", to: .key("k"), name: "$retry#accepted", value: []), .admin),
             (.restore(board: "a", job: claim.job, .afresh, revives: false), .admin),
         ]
         for (command, role) in needs {
@@ -105,10 +109,24 @@ import WireFormat
         }
     }
 
+    @Test func `an explanation names no job of a board that the reader may not see`() {
+        var cycle = WaitReason(.cycle, text: "secret waits for secret")
+        cycle.board = "b"
+        cycle.waitsFor = [JobID(high: 1, low: 2)]
+        var unclaimed = WaitReason(.descendantUnclaimed, text: "secret")
+        unclaimed.board = "b"
+        let own = WaitReason(.cycle, text: "own")
+        let grant = Grant(principal: "p", roles: .read, boards: ["a"])
+        let hidden = WaitReason(.cycle, text: "jobs wait for each other, some on another board")
+        let seen = grant.redacted(.explanation(JobExplanation(reasons: [own, cycle, unclaimed])))
+        #expect(seen == .explanation(JobExplanation(reasons: [own, hidden])))
+    }
+
     @Test(arguments: [AccessRoles.signal, [.signal, .work]])
     func `without read, the answer to a signal shows nothing of the work on the job`(roles: AccessRoles) {
         let signal = Command.workflow(.signal(board: "d", to: .key("k"), name: "s", value: []))
-        let (grant, outcome) = (Grant(principal: "p", roles: roles), Outcome.changed(GoldenSamples.fullJob))
+        let grant = Grant(principal: "p", roles: roles)
+        let outcome = Outcome.changed(GoldenSamples.fullJob)
         guard case .changed(let job)? = grant.redacted(.outcome(outcome), operations: [signal]).commandOutcome else {
             Issue.record("the answer has no job")
             return
@@ -120,14 +138,22 @@ import WireFormat
 
     /// A request that is repeated within its session gets a plain outcome.
     @Test func `a poster gets back only what it has sent, whether or not the answer is marked as replayed`() {
-        let (sent, time) = (NewJob(name: "a", details: [0x31]), JobTimestamp(milliseconds: 1))
+        let sent = NewJob(name: "a", details: [0x31])
+        let time = JobTimestamp(milliseconds: 1)
         let own = Job(
             id: sent.id, board: "b", name: "a", details: [0x31], priority: .normal, createdOn: time, position: 1,
             lastModified: time)
-        var (replaced, omitted) = (own, own)
-        (replaced.details, replaced.owner, replaced.fence) = ([0x32], "other", 7)
-        replaced.changeRare { ($0.tags, $0.traceparent) = (["other"], "other") }
-        (omitted.details, omitted.isPartial) = ([], true)
+        var replaced = own
+        var omitted = own
+        replaced.details = [0x32]
+        replaced.owner = "other"
+        replaced.fence = 7
+        replaced.changeRare {
+            $0.tags = ["other"]
+            $0.traceparent = "other"
+        }
+        omitted.details = []
+        omitted.isPartial = true
         let grant = Grant(principal: "p", roles: .post)
         for answer in [Response.outcome, Response.replayed] {
             let response = answer(.posted([own, replaced, own], duplicates: [false, false, true]))

@@ -175,9 +175,11 @@ import Testing
     @Test mutating func `claims of the largest jobs of format 4, alone and late in an exchange`() throws {
         let limits = Self.limits
         machine.raise(to: .four)
-        var (small, full) = (job(details: Self.json(limits.exchangeBytes - 4096)), job(details: Self.json(limits.jsonBytes)))
+        var small = job(details: Self.json(limits.exchangeBytes - 4096))
+        var full = job(details: Self.json(limits.jsonBytes))
         full.onTrash = NewJob(name: "undo", details: Self.json(limits.hookBytes))
-        (small.delayMilliseconds, full.delayMilliseconds) = (nil, nil)
+        small.delayMilliseconds = nil
+        full.delayMilliseconds = nil
         _ = try #require(try send(.post(board: Self.board, jobs: [small, full])))
         let owner = ClaimCredential(board: Self.board, job: full.id, who: Self.who)
         let claim = Command.claim(board: Self.board, job: full.id, who: Self.who, leaseMilliseconds: nil, stepSupport: .steps)
@@ -191,11 +193,13 @@ import Testing
         for command in filling { _ = try #require(try send(command)) }
         var want = ClaimNext(board: Self.board, who: Self.who, count: 2)
         want.stepSupport = .steps
-        let (before, sent) = (machine, calls)
+        let before = machine
+        let sent = calls
         // The claim ends before the job that would make it too large.
         #expect(try #require(try send(.claimNext(want))) < limits.exchangeBytes)
         #expect(try #require(try send(.claimNext(want))) > limits.jsonBytes + limits.stepBytes)
-        (machine, calls) = (before, sent)
+        machine = before
+        calls = sent
         #expect(try #require(try send(.exchange([.claimNext(want), claim]))) > 5 << 20)
         try repeatAll()
     }

@@ -24,7 +24,10 @@ struct AttemptCommandTests {
 
     @Test func `attempts, holds and late results have these bytes`() throws {
         var want = StepRequest(claim, steps: [NewStep("p", .attempt(of: "a", error: [49], delayMilliseconds: 5))])
-        (want.recordsErrors, want.handled, want.hold, want.steps[0].runMilliseconds) = (true, ["c"], "x", 7)
+        want.recordsErrors = true
+        want.handled = ["c"]
+        want.hold = "x"
+        want.steps[0].runMilliseconds = 7
         let samples: [(command: WorkflowCommand, start: [UInt8], end: [UInt8])] = [
             (.record(want), [16, 0, 1, 1, 0, 0x80, 0x0f], [1, 1, 112, 6, 1, 97, 1, 49, 1, 5, 7, 1, 1, 99, 1, 120]),
             (.continueWith(claim, details: [49], unread: [], recordsErrors: true), [19, 0, 1, 1, 0, 2], [1, 49, 0]),
@@ -39,11 +42,16 @@ struct AttemptCommandTests {
     @Test func `what format 6 adds to a workflow comes last`() throws {
         let time = JobTimestamp(milliseconds: 1)
         var pause = JobStep("p", .sleep, startedOn: time)
-        (pause.subject, pause.runMilliseconds, pause.order, pause.isHandled) = (.attempt("a"), 7, 3, true)
+        pause.subject = .attempt("a")
+        pause.runMilliseconds = 7
+        pause.order = 3
+        pause.isHandled = true
         var waiting = pause
-        (waiting.order, waiting.isHandled) = (0, false)
+        waiting.order = 0
+        waiting.isHandled = false
         var values = JobWorkflow.Values()
-        (values.steps, values.undone) = (StepList([pause]), [pause])
+        values.steps = StepList([pause])
+        values.undone = [pause]
         values.suspension = JobSuspension(for: [0], of: StepList([waiting]), needsAll: true, since: time)
         values.errorRecording = .held(WorkflowHold(reason: "x", since: time, count: 2))
         let workflow = try #require(JobWorkflow(values))

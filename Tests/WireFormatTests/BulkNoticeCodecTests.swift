@@ -15,7 +15,8 @@ struct BulkNoticeCodecTests {
         var noticed = plain
         noticed.notices.warnings = [BulkNotice(job: GoldenSamples.bareJob.id, kind: "copy", text: "a", more: 300)]
         noticed.notices.refusals = [BulkNotice(job: GoldenSamples.bareJob.id, kind: "duplicate", text: "b")]
-        let (old, new) = (body(of: plain), body(of: noticed))
+        let old = body(of: plain)
+        let new = body(of: noticed)
         #expect(try new.withUnsafeBytes { try ClientCodec.decodeResponse($0) } == (5, .bulkPreview(noticed)))
         let changes = zip(old, new).map { $0 ^ $1 }.filter { $0 != 0 }
         #expect(changes == [0b100])

@@ -10,8 +10,12 @@ extension Dice {
 
     mutating func security() -> SecurityStatus {
         var status = SecurityStatus()
-        (status.certificateEnd, status.authorityEnd, status.accessDigest) = (number(), number(), number())
-        (status.plainClients, status.plainPeers, status.isStale) = (number(), number(), coin())
+        status.certificateEnd = number()
+        status.authorityEnd = number()
+        status.accessDigest = number()
+        status.plainClients = number()
+        status.plainPeers = number()
+        status.isStale = coin()
         for refusal in SecurityStatus.Refusal.allCases { status.refusals[refusal] = number() }
         return status
     }

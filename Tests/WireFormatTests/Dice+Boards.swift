@@ -28,9 +28,14 @@ extension Dice {
 
     private mutating func board() -> BoardsPage.Board {
         var board = BoardsPage.Board(name: text())
-        (board.unclaimed, board.ready, board.claimed) = (number(), number(), number())
-        (board.complete, board.trashed, board.readySince) = (number(), number(), maybe { $0.time() })
-        (board.stopped, board.pausedNames) = (flow(), number())
+        board.unclaimed = number()
+        board.ready = number()
+        board.claimed = number()
+        board.complete = number()
+        board.trashed = number()
+        board.readySince = maybe { $0.time() }
+        board.stopped = flow()
+        board.pausedNames = number()
         return board
     }
 

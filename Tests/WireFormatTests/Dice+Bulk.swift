@@ -4,16 +4,22 @@ extension Dice {
     mutating func bulkRequest() -> BulkRequest {
         let actions: [BulkAction] = [.restore, .retry, .trash, .purge, .set(changes())]
         var want = BulkRequest(board: text(), filter: filter(), action: actions[below(5)])
-        (want.maxJobs, want.perSecond) = (maybe { $0.number() }, maybe { $0.small() })
-        (want.worker, want.reason) = (maybe { $0.text() }, maybe { $0.text() })
+        want.maxJobs = maybe { $0.number() }
+        want.perSecond = maybe { $0.small() }
+        want.worker = maybe { $0.text() }
+        want.reason = maybe { $0.text() }
         return want
     }
 
     mutating func bulkOperation() -> BulkOperation {
         var operation = BulkOperation(id: number(), bulkRequest(), startedOn: time(), expected: jobs())
-        (operation.state, operation.endedOn) = (BulkOperation.State.allCases[below(3)], maybe { $0.time() })
-        (operation.examined, operation.changed, operation.skipped) = (jobs(), jobs(), jobs())
-        (operation.cursor, operation.resumesOn) = (number(), time())
+        operation.state = BulkOperation.State.allCases[below(3)]
+        operation.endedOn = maybe { $0.time() }
+        operation.examined = jobs()
+        operation.changed = jobs()
+        operation.skipped = jobs()
+        operation.cursor = number()
+        operation.resumesOn = time()
         return operation
     }
 

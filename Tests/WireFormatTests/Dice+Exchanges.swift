@@ -18,7 +18,8 @@ extension Dice {
     }
 
     mutating func exchangeCalls() -> [SessionCommand] {
-        let (all, smallest) = (operations(), Command.post(board: "", jobs: []))
+        let all = operations()
+        let smallest = Command.post(board: "", jobs: [])
         let commands = [unstartedAbandon(), .exchange(list { all[$0.below(all.count)] }), .exchange([smallest, smallest])]
         return (commands + all.map { .exchange([$0]) }).map {
             SessionCommand(session: number(), sequence: number(), acknowledgedBelow: number(), command: $0)

@@ -7,7 +7,9 @@ extension Dice {
         let nodes = list { dice in
             var node = MembershipStatus.Node(
                 id: dice.number(), clientAddress: dice.text(), role: MembershipStatus.Role.allCases[dice.below(5)])
-            (node.isWanted, node.isConnected, node.durable) = (dice.coin(), dice.coin(), dice.number())
+            node.isWanted = dice.coin()
+            node.isConnected = dice.coin()
+            node.durable = dice.number()
             node.silence = dice.maybe { $0.number() }
             return node
         }
@@ -17,7 +19,8 @@ extension Dice {
 
     mutating func membersInLog() -> MembersInLog {
         var first = Configuration(voters: [NodeID(1), NodeID(2), NodeID(3)])
-        (first.index, first.format) = (number(), .two)
+        first.index = number()
+        first.format = .two
         let next = first.changing(to: [NodeID(4)], learners: [Configuration.Learner(id: NodeID(4), nonce: small())])
         return [.founders, .unknown, .logged(LoggedConfigurations(committed: first, pending: coin() ? next : nil))][below(3)]
     }

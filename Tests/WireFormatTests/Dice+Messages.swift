@@ -35,14 +35,23 @@ extension Dice {
 
     mutating func healthReport() -> HealthReport {
         var report = HealthReport(term: term())
-        (report.isLeader, report.isBusy, report.hasSyncedCommit) = (coin(), coin(), coin())
-        (report.number, report.sentAt, report.echo) = (number(), number(), number())
-        (report.diskDelay, report.loopLag) = (small(), small())
+        report.isLeader = coin()
+        report.isBusy = coin()
+        report.hasSyncedCommit = coin()
+        report.number = number()
+        report.sentAt = number()
+        report.echo = number()
+        report.diskDelay = small()
+        report.loopLag = small()
         if coin() { report.room = .init(own: DiskHeadroom.allCases[below(3)], ofMajority: DiskHeadroom.allCases[below(3)]) }
         report.links = list { dice in
             var link = HealthReport.Link(node: NodeID(dice.number()))
-            (link.isHeard, link.isReceiving, link.isBehind) = (dice.coin(), dice.coin(), dice.coin())
-            (link.recentLosses, link.losses, link.queueDelay) = (UInt8(dice.below(33)), UInt8(dice.below(65)), dice.small())
+            link.isHeard = dice.coin()
+            link.isReceiving = dice.coin()
+            link.isBehind = dice.coin()
+            link.recentLosses = UInt8(dice.below(33))
+            link.losses = UInt8(dice.below(65))
+            link.queueDelay = dice.small()
             return link
         }
         return report

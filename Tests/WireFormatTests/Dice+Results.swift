@@ -6,9 +6,13 @@ extension Dice {
     private mutating func dependency() -> JobExtras.Dependency { JobExtras.Dependency(id: jobID(), position: number()) }
 
     private mutating func parents() -> JobParents {
-        var (parents, batch) = (JobParents(), BatchRange(group: text()))
-        (batch.series, batch.after, batch.restoredAt) = (number(), number(), number())
-        (batch.through, batch.isUncertain) = (maybe { $0.number() }, coin())
+        var parents = JobParents()
+        var batch = BatchRange(group: text())
+        batch.series = number()
+        batch.after = number()
+        batch.restoredAt = number()
+        batch.through = maybe { $0.number() }
+        batch.isUncertain = coin()
         parents.jobs = list { $0.dependency() }
         parents.poster = maybe { $0.dependency() }
         if coin() { parents.batch = batch }
@@ -16,9 +20,12 @@ extension Dice {
     }
 
     private mutating func relatedJob() -> Job {
-        var (result, values) = (job(), JobExtras.Values())
-        (values.maxRunMilliseconds, values.runUntil) = (maybe { $0.number() }, maybe { $0.time() })
-        (values.parents, values.checkpoint) = (maybe { $0.parents() }, maybe { $0.bytes() })
+        var result = job()
+        var values = JobExtras.Values()
+        values.maxRunMilliseconds = maybe { $0.number() }
+        values.runUntil = maybe { $0.time() }
+        values.parents = maybe { $0.parents() }
+        values.checkpoint = maybe { $0.bytes() }
         values.part = maybe { BatchPart(series: $0.number(), number: $0.number()) }
         values.marks = JobExtras.Marks(rawValue: UInt8(below(16)))
         result.changeRare { $0.extras = JobExtras(values) }
@@ -26,8 +33,10 @@ extension Dice {
     }
 
     mutating func resultCalls() -> [SessionCommand] {
-        var (post, values) = (newJob(), JobExtras.Values())
-        (values.maxRunMilliseconds, values.parents) = (number(), maybe { $0.parents() })
+        var post = newJob()
+        var values = JobExtras.Values()
+        values.maxRunMilliseconds = number()
+        values.parents = maybe { $0.parents() }
         post.extras = JobExtras(values)
         var restore = BulkRequest(board: text(), filter: filter(), action: .restore)
         restore.includesDependants = true
@@ -51,7 +60,8 @@ extension Dice {
 
     mutating func resultResponses() -> [Response] {
         var page = RelatedJobs(jobs: list { $0.relatedJob() }, cursor: maybe { $0.text() })
-        (page.owner, page.total) = (maybe { $0.text() }, maybe { Int($0.small()) })
+        page.owner = maybe { $0.text() }
+        page.total = maybe { Int($0.small()) }
         var status = ScheduleStatus(GoldenSamples.schedule, revision: number(), due: time())
         status.lastOutcome = maybe { ScheduleOutcome(ScheduleOutcome.Kind.allCases[$0.below(3)], of: $0.jobID(), at: $0.time()) }
         status.lastSuccess = maybe { $0.time() }

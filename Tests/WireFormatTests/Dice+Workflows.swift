@@ -15,7 +15,7 @@ extension Dice {
         return job
     }
 
-    private mutating func newStep() -> NewStep {
+    mutating func newStep() -> NewStep {
         let actions: [NewStep.Action] = [
             .value(bytes()), .error(bytes()), .unstored, .sleep(deadline()), .signal(text(), timeout: maybe { $0.deadline() }),
             .child(coin() ? newJob() : hookedJob(), isDetached: coin()),
@@ -25,13 +25,16 @@ extension Dice {
 
     private mutating func step() -> JobStep {
         var step = JobStep(text(), JobStep.Kind.allCases[below(4)], startedOn: time())
-        (step.state, step.value, step.isReferenced) = (JobStep.State.allCases[below(6)], bytes(), coin())
-        (step.endedOn, step.until) = (maybe { $0.stepTime() }, maybe { $0.stepTime() })
+        step.state = JobStep.State.allCases[below(6)]
+        step.value = bytes()
+        step.isReferenced = coin()
+        step.endedOn = maybe { $0.stepTime() }
+        step.until = maybe { $0.stepTime() }
         step.subject = maybe { $0.coin() ? .signal($0.text()) : .child($0.link()) }
         return step
     }
 
-    private mutating func workflowJob() -> Job {
+    mutating func workflowJob() -> Job {
         var values = JobWorkflow.Values()
         values.steps = StepList(list { $0.step() })
         values.inbox = list { JobSignal($0.text(), value: $0.bytes(), sentOn: $0.time()) }
@@ -41,7 +44,9 @@ extension Dice {
         let awaited = list { Int($0.small()) }
         values.suspension?.awaited = awaited
         values.caller = maybe { JobCaller($0.link(), isDetached: $0.coin(), lead: UInt8($0.below(64))) }
-        (values.hook, values.hookJob, values.hasWaited) = (maybe { $0.newJob() }, maybe { $0.jobID() }, coin())
+        values.hook = maybe { $0.newJob() }
+        values.hookJob = maybe { $0.jobID() }
+        values.hasWaited = coin()
         values.omitted = coin() ? 0 : Int(small())
         var result = job()
         result.changeWorkflow { $0 = values }
@@ -76,9 +81,13 @@ extension Dice {
     mutating func raceCalls() -> [SessionCommand] {
         var want = StepRequest(credential(), steps: list { $0.newStep() })
         for index in want.steps.indices { want.steps[index].digest = coin() ? number() : 0 }
-        (want.isRace, want.unhandled) = (coin(), list { $0.text() })
-        var (claim, job) = (ClaimNext(board: text(), who: text()), newJob())
-        (claim.stepSupport, claim.minRank, job.isMaxFailuresDefault) = (.races, UInt8(below(3)), true)
+        want.isRace = coin()
+        want.unhandled = list { $0.text() }
+        var claim = ClaimNext(board: text(), who: text())
+        var job = newJob()
+        claim.stepSupport = .races
+        claim.minRank = UInt8(below(3))
+        job.isMaxFailuresDefault = true
         claim.prefersRanks = coin()
         let next = Command.workflow(.continueWith(credential(), details: bytes(), unread: list { $0.text() }))
         let all: [Command] = [
@@ -92,25 +101,36 @@ extension Dice {
     private mutating func numberedStep() -> JobStep {
         var step = step()
         if coin() { step.state = .withdrawn }
-        (step.order, step.digest, step.race, step.isUnhandled) = (small(), coin() ? number() : 0, UInt16(below(3)), coin())
+        step.order = small()
+        step.digest = coin() ? number() : 0
+        step.race = UInt16(below(3))
+        step.isUnhandled = coin()
         step.isLate = coin()
         return step
     }
 
     mutating func raceResponses() -> [Response] {
-        var (job, values) = (workflowJob(), JobWorkflow.Values())
-        (values.steps, values.undone) = (StepList(list { $0.numberedStep() }), maybe { $0.list { $0.numberedStep() } })
-        (values.rank, values.needsRaces, values.lostSignals) = (UInt8(below(4)), coin(), small())
-        values.overcome = Setbacks(failures: small(), lostClaims: small())
+        var job = workflowJob()
+        var values = JobWorkflow.Values()
+        values.steps = StepList(list { $0.numberedStep() })
+        values.undone = maybe { $0.list { $0.numberedStep() } }
+        values.rank = UInt8(below(4))
+        values.needsRaces = coin()
+        values.lostSignals = small()
+        values.countsAtLastStep = FailureCounts(failures: small(), lostClaims: small())
         var run = CancelledRun(owner: text(), fence: number(), until: time())
-        (run.hookJob, run.holdsRestore, run.isReset) = (maybe { $0.jobID() }, coin(), coin())
+        run.hookJob = maybe { $0.jobID() }
+        run.delaysRestore = coin()
+        run.isReset = coin()
         values.cancelledRun = coin() ? run : nil
         job.changeWorkflow { $0 = values }
         job.ownerSeesRaces = coin()
         var reason = WaitReason(.descendantFailing, text: text())
-        (reason.board, reason.name) = (maybe { $0.text() }, maybe { $0.text() })
+        reason.board = maybe { $0.text() }
+        reason.name = maybe { $0.text() }
         var explanation = JobExplanation(reasons: [reason])
-        (explanation.restoreWarnings, explanation.purgeWarnings) = (list { $0.text() }, list { $0.text() })
+        explanation.restoreWarnings = list { $0.text() }
+        explanation.purgeWarnings = list { $0.text() }
         return [.job(job), .explanation(explanation)]
     }
 
@@ -119,7 +139,8 @@ extension Dice {
     }
 
     mutating func workflowResponses() -> [Response] {
-        var (page, reason) = (boards(), WaitReason(.signal, until: maybe { $0.time() }, text: text()))
+        var page = boards()
+        var reason = WaitReason(.signal, until: maybe { $0.time() }, text: text())
         for index in page.boards.indices { page.boards[index].flow.suspended = number() }
         reason.since = time()
         return [.job(workflowJob()), .boards(page), .explanation(JobExplanation(reasons: [reason], lastClaim: nil))]

@@ -45,7 +45,7 @@ struct Dice: RandomNumberGenerator {
         job.lostClaimLimit = maybe { $0.small() }
         job.keyUntil = maybe { $0.keyEnd() } ?? .ended
         job.keyMilliseconds = maybe { $0.number() }
-        job.onConflict = KeyConflict.allCases[below(4)]
+        job.chosenConflict = [nil, .refuse, .replace, .extendDelay][below(4)]
         job.tags = list { $0.text() }
         job.traceparent = maybe { $0.text() }
         return job
@@ -70,11 +70,14 @@ struct Dice: RandomNumberGenerator {
             values.expiresOn = maybe { $0.time() }
             values.leaseMilliseconds = maybe { $0.small() }
             values.maxFailures = maybe { $0.small() }
-            (values.lostClaims, values.maxLostClaims) = (small(), maybe { $0.small() })
+            values.lostClaims = small()
+            values.maxLostClaims = maybe { $0.small() }
             values.lastFailure = maybe { $0.text() }
             values.result = maybe { $0.bytes() }
-            (values.tags, values.traceparent) = (list { $0.text() }, maybe { $0.text() })
-            (values.progress, values.lastProgress) = (maybe { $0.bytes() }, maybe { $0.bytes() })
+            values.tags = list { $0.text() }
+            values.traceparent = maybe { $0.text() }
+            values.progress = maybe { $0.bytes() }
+            values.lastProgress = maybe { $0.bytes() }
             values.followUps = maybe { FollowUps(jobs: [$0.jobID()] + $0.list { $0.jobID() }, content: $0.number()) }
         }
         return job
@@ -160,7 +163,8 @@ struct Dice: RandomNumberGenerator {
 
     mutating func changes() -> JobChanges {
         var changes = JobChanges()
-        (changes.priority, changes.notBefore) = (maybe { $0.priority() }, maybe { $0.time() })
+        changes.priority = maybe { $0.priority() }
+        changes.notBefore = maybe { $0.time() }
         changes.tags = maybe { $0.list { $0.text() } }
         changes.failureLimit = maybe { $0.small() }
         return changes
@@ -185,7 +189,9 @@ struct Dice: RandomNumberGenerator {
         var query = JobsQuery(
             board: text(), filter: filter(), limit: Int(small()),
             cursor: maybe { JobsQuery.Cursor(text: "a0.\($0.number())") })
-        (query.isNewestFirst, query.isStored, query.shortID) = (coin(), coin(), maybe { $0.small() })
+        query.isNewestFirst = coin()
+        query.isStored = coin()
+        query.shortID = maybe { $0.small() }
         let steps: [BackupStep] = [
             .start(id: next(), covering: number(), fromOldest: coin(), withArchive: coin()), .close(id: next()), .stored,
             .read(id: next(), offset: number(), maxBytes: small()),
@@ -213,49 +219,6 @@ struct Dice: RandomNumberGenerator {
                 .transferLeadership(term: number(), to: maybe { $0.number() }), .raiseFormat(UInt16(below(1 << 16))),
                 .changeMembers(MemberChange(voters: list { $0.number() }, seen: number(), isDryRun: coin())),
             ]
-    }
-
-    mutating func status() -> NodeStatus {
-        let roles: [NodeStatus.Role] = [.follower, .candidate, .leader, .repairing]
-        var status = NodeStatus(cluster: text(), node: number(), role: roles[below(4)], term: number())
-        status.leader = maybe { $0.number() }
-        if let digest = maybe({ Digest(high: $0.next(), low: $0.next()) }) {
-            (status.snapshotIndex, status.snapshotDigest) = (number(), digest)
-        }
-        let numbers: [WritableKeyPath<NodeStatus, UInt64>] = [
-            \.lastIndex, \.commit, \.applied, \.position, \.rawBytes, \.storedBytes, \.diskBytes, \.syncs,
-            \.syncP99Microseconds, \.unclaimed, \.claimed, \.complete, \.trashed,
-            \.repair.missingBlocks, \.repair.unobtainableBlocks, \.repair.repairedBlocks, \.repair.repairedSnapshots,
-            \.repair.unreadableSnapshots, \.repair.scrubbedBytes, \.repair.scrubRounds,
-        ]
-        for path in numbers { status[keyPath: path] = number() }
-        status.repair.waitsFor = list { $0.number() }
-        status.repair.reason = maybe { $0.text() }
-        if below(4) == 0 { status.repair = RepairStatus() }
-        (status.headroom, status.clusterHeadroom) = (DiskHeadroom.allCases[below(4)], DiskHeadroom.allCases[below(4)])
-        status.health.sick = list { HealthStatus.SickNode(node: $0.number(), sickness: Sickness.allCases[$0.below(6)]) }
-        status.health.hasHealthyMajority = status.health.sick.isEmpty || coin()
-        status.members = list {
-            NodeStatus.Member(
-                node: $0.number(), clientAddress: $0.text(), reachable: $0.coin(), datagrams: $0.coin(), durable: $0.number())
-        }
-        status.membership = maybe { $0.membership() }
-        status.budgets = list {
-            BudgetReading(name: $0.text(), used: $0.number(), limit: $0.number(), refused: $0.number())
-        }
-        for _ in 0..<below(3) {
-            let reason = LeaderChangeReason.allCases[below(LeaderChangeReason.allCases.count)]
-            status.leaderChanges.add(LeaderChange(at: number(), term: number(), leader: number(), reason: reason))
-            status.commitTimes.add(microseconds: number())
-            status.syncTimes.add(microseconds: number())
-        }
-        status.security = maybe { $0.security() }
-        if coin() { (status.generation, status.lastBackup) = (number(), number()) }
-        if coin() {
-            (status.formats.version, status.formats.cluster) = (text(), UInt16(below(4)))
-            (status.formats.folder, status.formats.newest) = (UInt16(below(4)), UInt16(below(1 << 16)))
-        }
-        return status
     }
 
     /// One response of each kind.

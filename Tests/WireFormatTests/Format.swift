@@ -51,11 +51,15 @@ struct Format: Sendable, CustomTestStringConvertible {
     static let workflows = [
         Format(
             testDescription: "commands of workflows",
-            samples: { dice in (dice.workflowCalls() + dice.raceCalls()).map { [1] + CommandCodec.encode([$0]) } },
+            samples: { dice in
+                (dice.workflowCalls() + dice.raceCalls() + dice.conversationCalls()).map { [1] + CommandCodec.encode([$0]) }
+            },
             recode: Recoding.commands),
         Format(
             testDescription: "answers about workflows", mayGrow: true,
-            samples: { dice in (dice.workflowResponses() + dice.raceResponses()).map { body(of: $0, number: 1) } },
+            samples: { dice in
+                (dice.workflowResponses() + dice.raceResponses() + dice.conversationResponses()).map { body(of: $0, number: 1) }
+            },
             recode: Recoding.response),
     ]
 

@@ -24,7 +24,8 @@ struct FormatFiveCommandTests {
         #expect(try encoded(claim) == Array([[4, 0, 1, 1, 0, 0x0c, 1, 98], id, [1, 119]].joined()))
         for (rank, flags) in [(0, [0x50]), (1, [0xd0, 0x01]), (2, [0xd0, 0x02])] as [(UInt8, [UInt8])] {
             var want = ClaimNext(board: "b", who: "w")
-            (want.stepSupport, want.minRank) = (.races, rank)
+            want.stepSupport = .races
+            want.minRank = rank
             #expect(try encoded(.claimNext(want)) == Array([[5, 0, 1, 1, 0], flags, [1, 98, 1, 119, 1]].joined()))
         }
         var want = ClaimNext(board: "b", who: "w")
@@ -42,7 +43,9 @@ struct FormatFiveCommandTests {
         let claim = ClaimCredential(board: "b", job: JobID(high: 0, low: 0), who: "w")
         let owner: [UInt8] = [1, 98] + [UInt8](repeating: 0, count: 16) + [1, 119]
         var race = StepRequest(claim, steps: [NewStep("a", .unstored)])
-        (race.isRace, race.steps[0].digest, race.unhandled) = (true, 7, ["c"])
+        race.isRace = true
+        race.steps[0].digest = 7
+        race.unhandled = ["c"]
         let samples: [(name: String, command: WorkflowCommand, start: [UInt8], end: [UInt8])] = [
             ("race", .record(race), [16, 0, 1, 1, 0, 0x70], [1, 1, 97, 2, 7, 1, 1, 99]),
             ("continue", .continueWith(claim, details: [49], unread: ["a"]), [19, 0, 1, 1, 0, 0], [1, 49, 1, 1, 97]),

@@ -31,7 +31,8 @@ struct FormatFiveJobTests {
     private func result(order: UInt32) -> JobStep {
         var step = JobStep("a", .value, startedOn: moment)
         step.settle(as: .failed, value: [0x31], at: moment)
-        (step.order, step.isUnhandled) = (order, true)
+        step.order = order
+        step.isUnhandled = true
         return step
     }
 
@@ -41,24 +42,30 @@ struct FormatFiveJobTests {
     @Test func `the rests of steps follow all fields of format 4`() throws {
         var lost = JobStep("b", .sleep, startedOn: moment)
         lost.withdraw(at: moment)
-        (lost.digest, lost.race) = (0x0102_0304_0506_0708, 2)
+        lost.digest = 0x0102_0304_0506_0708
+        lost.race = 2
         var values = JobWorkflow.Values()
-        (values.steps, values.inbox) = (StepList([result(order: 300), lost]), [JobSignal("s", value: [], sentOn: moment)])
+        values.steps = StepList([result(order: 300), lost])
+        values.inbox = [JobSignal("s", value: [], sentOn: moment)]
         // The second step has flags 0, 5, 8 and 9.
-        let (lostHex, inbox) = ("a106" + "0103" + "0162" + "00" + "d00fd00f", "01" + "0173" + "00" + "d00f")
+        let lostHex = "a106" + "0103" + "0162" + "00" + "d00fd00f"
+        let inbox = "01" + "0173" + "00" + "d00f"
         try check(values, is: "0c", "02", resultHex, lostHex, inbox, "ac02", "0807060504030201", "0200")
     }
 
     @Test func `a late step has flag 10`() throws {
-        var (step, values) = (result(order: 1), JobWorkflow.Values())
-        (step.isUnhandled, step.isLate) = (false, true)
+        var step = result(order: 1)
+        var values = JobWorkflow.Values()
+        step.isUnhandled = false
+        step.isLate = true
         values.steps = StepList([step])
         try check(values, is: "04", "01", "8109", "0002" + "0161" + "0131" + "d00fd00f", "01")
     }
 
     @Test func `the step in a suspension has no rest`() throws {
         var nap = JobStep("b", .sleep, startedOn: moment)
-        (nap.until, nap.race) = (moment, 1)
+        nap.until = moment
+        nap.race = 1
         var values = JobWorkflow.Values()
         values.steps = StepList([nap])
         values.suspension = JobSuspension(for: [0], of: values.steps, needsAll: false, since: moment)
@@ -68,10 +75,15 @@ struct FormatFiveJobTests {
 
     @Test func `the further fields of a workflow keep their order`() throws {
         var run = CancelledRun(owner: "w", fence: 9, until: moment)
-        (run.hookJob, run.holdsRestore) = (id, true)
+        run.hookJob = id
+        run.delaysRestore = true
         var values = JobWorkflow.Values()
-        (values.rank, values.needsRaces, values.overcome) = (63, true, Setbacks(failures: 4, lostClaims: 5))
-        (values.cancelledRun, values.lostSignals, values.undone) = (run, 300, [result(order: 6)])
+        values.rank = 63
+        values.needsRaces = true
+        values.countsAtLastStep = FailureCounts(failures: 4, lostClaims: 5)
+        values.cancelledRun = run
+        values.lostSignals = 300
+        values.undone = [result(order: 6)]
         try check(values, is: "807e", "3f", "0405", "03017709d00f", idHex, "ac02", "01", resultHex, "06")
     }
 
@@ -79,7 +91,7 @@ struct FormatFiveJobTests {
         var reset = CancelledRun(owner: "w", fence: 9, until: moment)
         reset.isReset = true
         let samples: [(change: (inout JobWorkflow.Values) -> Void, hex: String)] = [
-            ({ $0.rank = 1 }, "800201"), ({ $0.needsRaces = true }, "8004"), ({ $0.overcome.lostClaims = 1 }, "80080001"),
+            ({ $0.rank = 1 }, "800201"), ({ $0.needsRaces = true }, "8004"), ({ $0.countsAtLastStep.lostClaims = 1 }, "80080001"),
             ({ $0.cancelledRun = reset }, "801004017709d00f"), ({ $0.lostSignals = 1 }, "802001"), ({ $0.undone = [] }, "804000"),
         ]
         for (change, hex) in samples {
@@ -98,8 +110,12 @@ struct FormatFiveJobTests {
 
     @Test func `flags 24 and 25 of a job have no fields`() throws {
         let fields = "0002" + idHex + "0164" + "016e" + "00" + "d00f" + "01" + "070000"
-        var (limited, raced) = (GoldenSamples.bareJob, GoldenSamples.bareJob)
-        limited.changeRare { ($0.maxFailures, $0.isMaxFailuresDefault) = (20, true) }
+        var limited = GoldenSamples.bareJob
+        var raced = GoldenSamples.bareJob
+        limited.changeRare {
+            $0.maxFailures = 20
+            $0.isMaxFailuresDefault = true
+        }
         raced.ownerSeesRaces = true
         try check(limited, is: ["80828008", fields, "14"], write: { $0.job($1) }, read: { try $0.job() })
         try check(raced, is: ["80808010", fields], write: { $0.job($1) }, read: { try $0.job() })

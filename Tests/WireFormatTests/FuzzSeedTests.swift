@@ -34,13 +34,18 @@ struct FuzzSeedTests {
     @Test func `answers with the fields of format 5 are fuzz seeds`() throws {
         var step = JobStep("a", .sleep, startedOn: GoldenSamples.moment)
         step.withdraw(at: GoldenSamples.moment)
-        (step.order, step.digest, step.race) = (1, 2, 1)
+        step.order = 1
+        step.digest = 2
+        step.race = 1
         var job = GoldenSamples.bareJob
         job.changeRare { rare in
             rare.extras = JobExtras.changing(nil) { extras in
                 extras.workflow = JobWorkflow.changing(nil) { values in
-                    (values.steps, values.undone, values.rank, values.lostSignals) = (StepList([step]), [step], 1, 2)
-                    values.overcome = Setbacks(failures: 3, lostClaims: 4)
+                    values.steps = StepList([step])
+                    values.undone = [step]
+                    values.rank = 1
+                    values.lostSignals = 2
+                    values.countsAtLastStep = FailureCounts(failures: 3, lostClaims: 4)
                     values.cancelledRun = CancelledRun(owner: "w", fence: 5, until: GoldenSamples.moment)
                 }
             }
@@ -49,7 +54,7 @@ struct FuzzSeedTests {
         page.lostRanges = [LostRange(6..<8)]
         var status = GoldenSamples.status
         status.health = HealthStatus(sick: [.init(node: 2, sickness: .slowDisk)])
-        status.archive[.finished].details = ArchiveStatus.Details()
+        status.archive[.finished].diagnostics = ArchiveStatus.Diagnostics()
         for (name, response) in [("jobs-with-races", Response.jobs(page)), ("status-with-health", .status(status))] {
             let bytes = body(of: response, number: 1)
             #expect(try bytes.withUnsafeBytes { try ClientCodec.decodeResponse($0) } == (1, response))
@@ -63,9 +68,14 @@ struct FuzzSeedTests {
             met: OpeningMark(number: 7, stamp: 8), isCheck: true)
         let history = ClusterHistory(cluster: "c", began: 1, mark: 2, generation: 3, configuration: 4, voters: 3)
         facts.nodeHistory = NodeHistory(history: history, latest: 4, voters: [NodeID(1), NodeID(2), NodeID(3)])
-        (facts.generation, facts.datagramKey) = (3, Array(0..<32))
-        (facts.isEmpty, facts.isReceiverRemoved, facts.knowsFounders, facts.receiverEntry.isMissing) = (true, true, true, true)
-        (facts.receiverEntry.hasMoved, facts.retired) = (true, [2])
+        facts.generation = 3
+        facts.datagramKey = Array(0..<32)
+        facts.isEmpty = true
+        facts.isReceiverRemoved = true
+        facts.knowsFounders = true
+        facts.receiverEntry.isMissing = true
+        facts.receiverEntry.hasMoved = true
+        facts.retired = [2]
         let hello = PeerHello(
             formats: FormatRange(1, 3), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(0..<32),
             extensions: facts.extensions)

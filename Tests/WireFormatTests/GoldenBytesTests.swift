@@ -39,7 +39,8 @@ struct GoldenBytesTests {
         var status = GoldenSamples.status
         var ample: [UInt8] = []
         ClientCodec.append(.status(status), number: 1, to: &ample)
-        (status.headroom, status.clusterHeadroom) = (.low, .exhausted)
+        status.headroom = .low
+        status.clusterHeadroom = .exhausted
         var short: [UInt8] = []
         ClientCodec.append(.status(status), number: 1, to: &short)
         let changed = zip(ample, short).enumerated().filter { $1.0 != $1.1 }
@@ -61,13 +62,15 @@ struct GoldenBytesTests {
         let event = JobEvent(
             position: 6, kind: kind, time: JobTimestamp(milliseconds: 1000), board: "d", job: nil, name: nil, failure: "s",
             previous: 5)
-        let (start, step): ([UInt8], [UInt8]) = ([kind.rawValue, 6, 0xd0, 0x0f, 1, 0x64], [1, 0x73])
+        let start: [UInt8] = [kind.rawValue, 6, 0xd0, 0x0f, 1, 0x64]
+        let step: [UInt8] = [1, 0x73]
         var writer = ByteWriter()
         writer.event(event)
         #expect(writer.bytes == Array([[0x5c], start, step, [5]].joined()))
 
         let answer = Response.events(EventBatch(after: .init(text: "a"), events: [event], through: .init(text: "b")))
-        let (bytes, item) = (body(of: answer, number: 5), Array([[0xd8, 0x02], start, [5], step].joined()))
+        let bytes = body(of: answer, number: 5)
+        let item = Array([[0xd8, 0x02], start, [5], step].joined())
         #expect(Array(bytes.suffix(item.count)) == item)
         #expect(try bytes.withUnsafeBytes { try ClientCodec.decodeResponse($0) } == (5, answer))
         #expect(throws: WireError.newer("unknown flags 256")) {

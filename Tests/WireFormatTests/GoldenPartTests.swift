@@ -27,24 +27,36 @@ struct GoldenPartTests {
     }
 
     @Test func `the status of the archive keeps its bytes`() {
-        var (status, part) = (ArchiveStatus(), ArchiveStatus.Part())
-        (part.first, part.missing, part.unavailable, part.lost) = (10, 11, 12, 13)
-        (part.isShort, part.isLimited) = (true, true)
+        var status = ArchiveStatus()
+        var part = ArchiveStatus.Part()
+        part.first = 10
+        part.missing = 11
+        part.unavailable = 12
+        part.lost = 13
+        part.isShort = true
+        part.isLimited = true
         status[.events] = part
-        (part.isShort, part.isClusterShort) = (false, true)
+        part.isShort = false
+        part.isClusterShort = true
         status[.finished] = part
         status.lastBeforeRestore = 14
         #expect(written { $0.archiveStatus(status) } == [5, 10, 11, 12, 13, 6, 10, 11, 12, 13, 14])
-        var details = ArchiveStatus.Details()
-        (details.lostPositions, details.acknowledged, details.underReplicated) = (RangeSet(3..<10), 4, 5)
-        (details.oldestHeld, details.maxBytes, details.maxAge, details.holdsBackWrites) = (6, 7, 8, true)
-        status[.finished].details = details
+        var diagnostics = ArchiveStatus.Diagnostics()
+        diagnostics.lostPositions = RangeSet(3..<10)
+        diagnostics.acknowledged = 4
+        diagnostics.underReplicated = 5
+        diagnostics.oldestReadable = 6
+        diagnostics.maxBytes = 7
+        diagnostics.maxAge = 8
+        diagnostics.refusesWrites = true
+        status[.finished].diagnostics = diagnostics
         #expect(written { $0.archiveDetails(status) } == [0, 1, 2, 1, 3, 7, 4, 5, 6, 7, 8])
     }
 
     @Test func `a hello's moved receiver and retired generations keep their bytes`() {
         var facts = PeerFacts(membership: Digest(high: 1, low: 2), members: [], epoch: 3)
-        (facts.receiverEntry.hasMoved, facts.retired) = (true, [9])
+        facts.receiverEntry.hasMoved = true
+        facts.retired = [9]
         let last = facts.extensions.suffix(2)
         #expect(last.map(\.type) == [14, 15])
         #expect(last.map(\.value) == [[], [1, 9, 0, 0, 0, 0, 0, 0, 0]])

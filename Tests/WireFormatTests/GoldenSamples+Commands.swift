@@ -7,21 +7,30 @@ extension GoldenSamples {
 
     static var changes: JobChanges {
         var changes = JobChanges()
-        (changes.priority, changes.notBefore) = (.high, JobTimestamp(milliseconds: 1000))
-        (changes.tags, changes.maxFailures) = (["a"], 4)
+        changes.priority = .high
+        changes.notBefore = JobTimestamp(milliseconds: 1000)
+        changes.tags = ["a"]
+        changes.maxFailures = 4
         return changes
     }
 
     static var bulkRequest: BulkRequest {
         var want = BulkRequest(board: "d", filter: JobFilter([.name("n")]), action: .set(changes))
-        (want.limit, want.rate, want.worker, want.reason) = (300, 50, "w", "r")
+        want.limit = 300
+        want.rate = 50
+        want.worker = "w"
+        want.reason = "r"
         return want
     }
 
     static var bulkOperation: BulkOperation {
         var operation = BulkOperation(id: 300, bulkRequest, startedOn: JobTimestamp(milliseconds: 1000), expected: 400)
-        (operation.state, operation.endedOn) = (.done, JobTimestamp(milliseconds: 3000))
-        (operation.examined, operation.changed, operation.skipped, operation.cursor) = (300, 7, 2, 299)
+        operation.state = .done
+        operation.endedOn = JobTimestamp(milliseconds: 3000)
+        operation.examined = 300
+        operation.changed = 7
+        operation.skipped = 2
+        operation.cursor = 299
         return operation
     }
 

@@ -12,7 +12,11 @@ extension GoldenSamples {
 
     private static var waitingPost: NewJob {
         var job = NewJob(id: id, name: "n")
-        (job.group, job.after, job.afterGroup, job.afterFailed, job.maxDelay) = ("g", [id], "h", .run, .seconds(1))
+        job.group = "g"
+        job.after = [id]
+        job.afterGroup = "h"
+        job.afterFailed = .run
+        job.maxDelay = .seconds(1)
         return job
     }
 
@@ -21,8 +25,13 @@ extension GoldenSamples {
             id: id, board: "d", name: "n", details: [], priority: .normal, createdOn: moment, position: 9, lastModified: moment)
         job.changeRare { rare in
             rare.extras = JobExtras.changing(nil) {
-                ($0.group, $0.after, $0.afterGroup, $0.afterFailed) = ("g", [.init(id: id, position: 8)], "h", .wait)
-                ($0.schedule, $0.scheduledFor, $0.turn) = ("s", moment, 10)
+                $0.group = "g"
+                $0.after = [.init(id: id, position: 8)]
+                $0.afterGroup = "h"
+                $0.afterFailed = .wait
+                $0.schedule = "s"
+                $0.scheduledFor = moment
+                $0.turn = 10
             }
         }
         return job
@@ -30,24 +39,34 @@ extension GoldenSamples {
 
     private static var step: ScheduleStep {
         var step = ScheduleStep(board: "d", name: "s", revision: 3, due: moment, next: moment.adding(milliseconds: 1))
-        (step.runs, step.missed) = ([moment], 4)
+        step.runs = [moment]
+        step.missed = 4
         return step
     }
 
     private static var quota: BoardSettings {
         var settings = BoardSettings()
-        (settings.maxJobs, settings.retryOrder) = (7, .last)
+        settings.maxJobs = 7
+        settings.retryOrder = .last
         return settings
     }
 
     private static var answers: [FlowAnswer] {
         var group = GroupStatus(name: "g", rule: rule)
-        (group.unclaimed, group.ready, group.claimed, group.trashed, group.limitedBy, group.limitedUntil) = (
-            4, 3, 2, 1, .groupRate, moment
-        )
+        group.unclaimed = 4
+        group.ready = 3
+        group.claimed = 2
+        group.trashed = 1
+        group.limitedBy = .groupRate
+        group.limitedUntil = moment
         var status = ScheduleStatus(schedule, revision: 3, due: moment)
-        (status.runs, status.missed, status.skipped, status.live) = (4, 5, 6, 7)
-        (status.isPlanned, status.lastRun, status.problem) = (true, moment, "p")
+        status.runs = 4
+        status.missed = 5
+        status.skipped = 6
+        status.live = 7
+        status.isPlanned = true
+        status.lastRun = moment
+        status.problem = "p"
         return [
             .groups(GroupsPage(rules: [rule], groups: [group], cursor: "h")),
             .schedules(SchedulesPage(schedules: [status], cursor: nil)),
@@ -57,7 +76,10 @@ extension GoldenSamples {
 
     private static var boards: [Response] {
         var board = BoardsPage.Board(name: "d")
-        (board.flow.groups, board.flow.limited, board.flow.dependent, board.flow.schedules) = (1, 2, 3, 4)
+        board.flow.groups = 1
+        board.flow.limited = 2
+        board.flow.dependent = 3
+        board.flow.schedules = 4
         var reason = WaitReason(.after)
         reason.waitsFor = [id]
         return [
@@ -108,14 +130,17 @@ extension GoldenSamples {
 
     private static var archivePlan: ArchivePlan {
         var plan = ArchivePlan()
-        (plan.first, plan.lost, plan.limits) = (5, RangeSet(7..<9), [ArchivePlan.Limits(node: 1, bytes: 1024, age: 1000)])
+        plan.first = 5
+        plan.lost = RangeSet(7..<9)
+        plan.limits = [ArchivePlan.Limits(node: 1, bytes: 1024, age: 1000)]
         plan.skipped = RangeSet(20..<23)
         return plan
     }
 
     private static var fullPlan: ArchivePlan {
         var plan = archivePlan
-        (plan.acknowledged, plan.erased) = (RangeSet(7..<8), 6)
+        plan.acknowledged = RangeSet(7..<8)
+        plan.erased = 6
         return plan
     }
 

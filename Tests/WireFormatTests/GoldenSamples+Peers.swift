@@ -58,9 +58,17 @@ extension GoldenSamples {
 
     private static var healthReport: HealthReport {
         var report = HealthReport(term: 3)
-        (report.isLeader, report.number, report.sentAt, report.echo, report.diskDelay, report.loopLag) = (true, 7, 8, 9, 300, 4)
+        report.isLeader = true
+        report.number = 7
+        report.sentAt = 8
+        report.echo = 9
+        report.diskDelay = 300
+        report.loopLag = 4
         var link = HealthReport.Link(node: NodeID(1))
-        (link.isReceiving, link.recentLosses, link.losses, link.queueDelay) = (true, 2, 3, 6)
+        link.isReceiving = true
+        link.recentLosses = 2
+        link.losses = 3
+        link.queueDelay = 6
         report.links = [link]
         return report
     }

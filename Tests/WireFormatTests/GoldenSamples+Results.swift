@@ -4,9 +4,13 @@ import WireFormat
 /// What format 3 adds for parents, cancel, time limits, checkpoints and finished jobs.
 extension GoldenSamples {
     private static var limitedPost: NewJob {
-        var (job, found) = (NewJob(id: id, name: "n"), JobParents())
+        var job = NewJob(id: id, name: "n")
+        var found = JobParents()
         found.jobs = [.init(id: id, position: 8)]
-        job.extras = JobExtras.changing(nil) { ($0.maxRunMilliseconds, $0.parents) = (1000, found) }
+        job.extras = JobExtras.changing(nil) {
+            $0.maxRunMilliseconds = 1000
+            $0.parents = found
+        }
         return job
     }
 
@@ -17,26 +21,39 @@ extension GoldenSamples {
     }
 
     private static var relatedJob: Job {
-        var (job, found, batch) = (bareJob, JobParents(), BatchRange(group: "h"))
-        (batch.series, batch.after, batch.restoredAt, batch.through, batch.isUncertain) = (2, 3, 4, 5, true)
+        var job = bareJob
+        var found = JobParents()
+        var batch = BatchRange(group: "h")
+        batch.series = 2
+        batch.after = 3
+        batch.restoredAt = 4
+        batch.through = 5
+        batch.isUncertain = true
         found.jobs = [JobExtras.Dependency(id: id, position: 8)]
-        (found.poster, found.batch) = (JobExtras.Dependency(id: id, position: 6), batch)
+        found.poster = JobExtras.Dependency(id: id, position: 6)
+        found.batch = batch
         var values = JobExtras.Values()
-        (values.maxRunMilliseconds, values.parents, values.runUntil, values.checkpoint) = (1000, found, moment, [0x31])
-        (values.part, values.marks) = (BatchPart(series: 2, number: 6), .followsDependency)
+        values.maxRunMilliseconds = 1000
+        values.parents = found
+        values.runUntil = moment
+        values.checkpoint = [0x31]
+        values.part = BatchPart(series: 2, number: 6)
+        values.marks = .followsDependency
         job.changeRare { $0.extras = JobExtras(values) }
         return job
     }
 
     private static var parents: RelatedJobs {
         var page = RelatedJobs(jobs: [bareJob], cursor: "1")
-        (page.owner, page.total) = ("w", 2)
+        page.owner = "w"
+        page.total = 2
         return page
     }
 
     private static var failingSchedule: ScheduleStatus {
         var failing = ScheduleStatus(schedule, revision: 3, due: moment)
-        (failing.lastOutcome, failing.lastSuccess) = (ScheduleOutcome(.failed, of: id, at: moment), moment)
+        failing.lastOutcome = ScheduleOutcome(.failed, of: id, at: moment)
+        failing.lastSuccess = moment
         return failing
     }
 

@@ -30,16 +30,29 @@ extension GoldenSamples {
     }
 
     private static var workflowJob: Job {
-        let (later, link) = (JobTimestamp(milliseconds: 2000), JobLink(board: "e", id: id, position: 8))
-        var (call, wait) = (JobStep("c", .child, startedOn: moment), JobStep("w", .signal, startedOn: moment))
+        let later = JobTimestamp(milliseconds: 2000)
+        let link = JobLink(board: "e", id: id, position: 8)
+        var call = JobStep("c", .child, startedOn: moment)
+        var wait = JobStep("w", .signal, startedOn: moment)
         call.settle(as: .done, at: later)
-        (call.subject, call.isReferenced, wait.subject, wait.until) = (.child(link), true, .signal("s"), later)
+        call.subject = .child(link)
+        call.isReferenced = true
+        wait.subject = .signal("s")
+        wait.until = later
         var values = hookedPost.workflow?.values ?? JobWorkflow.Values()
-        (values.steps, values.inbox) = (StepList([call, wait]), [JobSignal("t", value: [0x31], sentOn: moment)])
+        values.steps = StepList([call, wait])
+        values.inbox = [JobSignal("t", value: [0x31], sentOn: moment)]
         values.suspension = JobSuspension(for: [1], of: values.steps, needsAll: true, since: moment)
-        (values.caller, values.hasWaited, values.omitted) = (JobCaller(link, isDetached: true, lead: 3), true, 4)
+        values.caller = JobCaller(link, isDetached: true, lead: 3)
+        values.hasWaited = true
+        values.omitted = 4
         var job = bareJob
-        job.changeRare { $0.extras = JobExtras.changing(nil) { ($0.marks, $0.workflow) = (.isSetAside, JobWorkflow(values)) } }
+        job.changeRare {
+            $0.extras = JobExtras.changing(nil) {
+                $0.marks = .isSetAside
+                $0.workflow = JobWorkflow(values)
+            }
+        }
         return job
     }
 

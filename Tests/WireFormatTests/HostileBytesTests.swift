@@ -89,7 +89,8 @@ struct HostileBytesTests {
     }
 
     @Test func `a hook within a hook is not decoded`() {
-        var (job, hook) = (NewJob(name: "n"), NewJob(name: "undo"))
+        var job = NewJob(name: "n")
+        var hook = NewJob(name: "undo")
         hook.onTrash = job
         job.onTrash = hook
         let request = write(.post(board: "b", jobs: [job]))

@@ -41,7 +41,8 @@ import WireFormat
 
     @Test func `another request under the same text has the same name and other content`() throws {
         let first = try key(.post(board: "b", jobs: [Self.job]))
-        var (chosen, urgent) = (Self.job, Self.job)
+        var chosen = Self.job
+        var urgent = Self.job
         chosen.id = JobID(high: 1, low: 2)
         urgent.priority = .high
         for jobs in [[chosen], [urgent], [Self.job, Self.job]] {
@@ -53,7 +54,8 @@ import WireFormat
 
     @Test func `white space between the tokens of JSON values makes no difference, and in their strings it does`() throws {
         func commands(_ text: String) -> [Command] {
-            let (json, claim) = (Array(text.utf8), ClaimCredential(board: "b", job: Self.job.id, who: "w"))
+            let json = Array(text.utf8)
+            let claim = ClaimCredential(board: "b", job: Self.job.id, who: "w")
             let job = NewJob(id: Self.job.id, name: "a", details: json)
             return [
                 .post(board: "b", jobs: [job]), .extend(claim, leaseMilliseconds: nil, progress: json),

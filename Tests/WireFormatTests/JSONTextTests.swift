@@ -38,7 +38,8 @@ struct JSONTextTests {
         var job = Job(
             id: GoldenSamples.id, board: "d", name: "", details: [], priority: .normal, createdOn: JobTimestamp(milliseconds: 0),
             position: 0, state: .claimed, lastModified: JobTimestamp(milliseconds: 0), owner: "w", fence: 9)
-        (job.isPartial, job.isGone) = (true, true)
+        job.isPartial = true
+        job.isGone = true
         #expect(
             text { $0.write(job) } == #"{"uuid":"00112233-4455-4677-8899-aabbccddeeff","board":"d","name":null,"#
                 + #""state":"CLAIMED","priority":null,"details":null,"book":null,"created_on":null,"last_modified":null,"#

@@ -18,7 +18,9 @@ struct LostRangeCodecTests {
         let preview = BulkPreview(examined: 1, expected: 1, matched: 1, skipped: 0, sample: page.jobs, cursor: nil, position: 9)
         let operation = GoldenSamples.bulkOperation
         var lossy = (page: page, preview: preview, operation: operation)
-        (lossy.page.lostRanges, lossy.preview.lostRanges, lossy.operation.lostRanges) = (Self.lost, Self.lost, Self.lost)
+        lossy.page.lostRanges = Self.lost
+        lossy.preview.lostRanges = Self.lost
+        lossy.operation.lostRanges = Self.lost
         return [
             (.jobs(page), .jobs(lossy.page)), (.bulkPreview(preview), .bulkPreview(lossy.preview)),
             (.outcome(.bulk(operation)), .outcome(.bulk(lossy.operation))),
@@ -33,7 +35,8 @@ struct LostRangeCodecTests {
 
     @Test func `losses arrive, and add only a flag and an ending to an answer`() throws {
         for (plain, lossy) in answers {
-            let (old, new) = (body(of: plain), body(of: lossy))
+            let old = body(of: plain)
+            let new = body(of: lossy)
             #expect(try new.withUnsafeBytes { try ClientCodec.decodeResponse($0) } == (5, lossy))
             let changes = zip(old, new).map { $0 ^ $1 }.filter { $0 != 0 }
             #expect(new.count > old.count && (changes == [0b10] || changes.isEmpty), "\(lossy)")

@@ -6,7 +6,8 @@ import Testing
 struct MaxBytesCodecTests {
     private static func settings(maxBytes: Int?) -> BoardSettings {
         var settings = BoardSettings()
-        (settings.maxJobs, settings.maxBytes) = (3, maxBytes)
+        settings.maxJobs = 3
+        settings.maxBytes = maxBytes
         return settings
     }
 

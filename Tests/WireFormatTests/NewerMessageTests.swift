@@ -37,6 +37,25 @@ struct NewerMessageTests {
         }
     }
 
+    @Test func `chosen ids and brief lists travel in fields that older nodes skip`() throws {
+        let id = JobID(high: 1, low: 2)
+        var job = NewJob(id: id, name: "a")
+        job.earlierRun = EarlierRun(
+            position: 7, hasOtherContent: true,
+            completion: .init(
+                createdOn: JobTimestamp(milliseconds: 1), completedOn: JobTimestamp(milliseconds: 1), resultBytes: 9))
+        var query = JobsQuery(board: "b")
+        query.isBrief = true
+        let post = Request.write(SessionCommand(operation: .post(board: "b", jobs: [job])), Sending(term: 1, chosenIDs: [id]))
+        for (request, flags) in [(post, [0x80, 2]), (.read(.jobs(query), fresh: true), [0x80, 4])] as [(Request, [UInt8])] {
+            var frame: [UInt8] = []
+            ClientCodec.append(request, number: 5, to: &frame)
+            let body = Array(frame.dropFirst(4))
+            let read = try body.withUnsafeBytes { try ClientCodec.decodeRequest($0) }
+            #expect(Array(body[2..<4]) == flags && read.request == request)
+        }
+    }
+
     @Test func `an unknown request, flag or command can be answered under its number`() throws {
         let unknown: [[UInt8]] = [
             request(tag: 99, flags: 0) { $0.raw([1, 2, 3]) },

@@ -19,7 +19,9 @@ struct RFC3339Tests {
 
     /// Compares the arithmetic with a calendar that counts day by day through all 10,000 years.
     @Test func `the ends of months of ten thousand years are right`() {
-        var (year, month, day) = (0, 1, 1)
+        var year = 0
+        var month = 1
+        var day = 1
         func pad(_ value: Int, _ count: Int) -> String {
             String(repeating: "0", count: count - String(value).utf8.count) + String(value)
         }
@@ -36,8 +38,14 @@ struct RFC3339Tests {
             }
             moment += 86_400_000
             day += 1
-            if day > lengths[month - 1] + (isLeap && month == 2 ? 1 : 0) { (month, day) = (month + 1, 1) }
-            if month > 12 { (year, month) = (year + 1, 1) }
+            if day > lengths[month - 1] + (isLeap && month == 2 ? 1 : 0) {
+                month = month + 1
+                day = 1
+            }
+            if month > 12 {
+                year = year + 1
+                month = 1
+            }
         }
         #expect(wrong == 0)
         #expect(moment == 253_402_300_800_000)

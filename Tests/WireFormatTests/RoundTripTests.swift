@@ -66,7 +66,8 @@ struct RoundTripTests {
     /// The writer begins with 512 bytes.
     @Test(arguments: 470...520)
     func `fields and frames are whole wherever the writer grows`(filler: Int) throws {
-        let (start, long) = ([UInt8](repeating: 7, count: filler), [UInt8](repeating: 9, count: 5000))
+        let start = [UInt8](repeating: 7, count: filler)
+        let long = [UInt8](repeating: 9, count: 5000)
         var writer = ByteWriter()
         let frame = writer.beginFrame()
         writer.raw(start)

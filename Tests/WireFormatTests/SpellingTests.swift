@@ -46,7 +46,8 @@ import WireFormat
     func `UTF-16 is converted however it is split`(pieceBytes: Int) throws {
         let text = "{\"é\": \"😀\"}"
         let bytes = ("\u{feff}" + text).utf16.flatMap { [UInt8($0 & 0xff), UInt8($0 >> 8)] }
-        var (decoder, result) = (TextDecoder(), [UInt8]())
+        var decoder = TextDecoder()
+        var result = [UInt8]()
         for start in stride(from: 0, to: bytes.count, by: pieceBytes) {
             result += try decoder.decode(Array(bytes[start...].prefix(pieceBytes)), isLast: false)
         }

@@ -69,7 +69,7 @@ def test_a_wide_file_without_a_byte_order_mark_is_refused(shell, client, encodin
     ],
 )
 def test_the_command_line_can_name_the_jobs_of_a_file(shell, client, text):
-    shell("post", "resize", "--from", "-", stdin=text.encode())
+    shell("post", "resize", "--from", "-", "--as-options", stdin=text.encode())
     assert [(job.name, job.details) for job in client.jobs()] == [("resize", {"width": "3"}), ("resize", {"width": "4"})]
 
 
@@ -82,7 +82,9 @@ def test_the_command_line_can_name_the_jobs_of_a_file(shell, client, text):
     ],
 )
 def test_the_data_of_named_rows_becomes_details(shell, client, text, details):
-    assert f"went into the details: {', '.join(details)}" in shell("post", "welcome", "--from", "-", stdin=text.encode())
+    command = ("post", "welcome", "--from", "-")
+    assert '"key" may be data' in shell(*command, "--skip-bad", "bad", stdin=text.encode(), status=2) and client.count() == 0
+    assert f"went into the details: {', '.join(details)}" in shell(*command, "--as-options", stdin=text.encode())
     shell("post", "welcome", "--from", "-", "--as-details", stdin=text.encode())
     jobs = [(job.name, job.details, job.key) for job in client.jobs()]
     assert jobs == [("welcome", details, "k"), ("welcome", details | {"key": "k"}, None)]
@@ -105,7 +107,7 @@ def test_a_row_that_is_plainly_another_job_is_refused(shell, client, header, own
 def test_a_row_with_everyday_words_or_other_keys_is_data(shell, client):
     rows = ['{"name": "Ada", "sku": 1, "details": {"colour": "red"}}', '{"name": "Ada", "max_failures": 3}']
     for text in ["name,delay\nAda,5m", *rows]:
-        shell("post", "welcome", "--from", "-", stdin=text.encode())
+        shell("post", "welcome", "--from", "-", "--as-options", stdin=text.encode())
     assert [(job.details["name"], job.max_failures) for job in client.jobs()] == [("Ada", None), ("Ada", None), ("Ada", 3)]
 
 
@@ -131,7 +133,8 @@ def test_a_post_that_meets_its_key_is_silent_outside_a_terminal(shell):
 
 def test_no_data_of_a_named_row_is_lost_silently(shell):
     assert "ignored" not in shell("post", "a", "--from", "-", stdin=b'[{"to": 1, "state": "CA"}, {"state": "NY"}]')
-    assert "keeps them): owner" in shell("post", "a", "--from", "-", stdin=b'{"owner": "Ada"}')
+    assert "into the details: owner" in shell("post", "a", "--from", "-", stdin=b'{"owner": "Ada"}')
+    assert "keeps them): owner" in shell("post", "a", "--from", "-", stdin=b'{"owner": "Ada", "details": 1}')
     for text in ('{"to": 1, "details": {"to": 2}}', '{"to": 1, "details": 2}', "priority\nurgent", shell("list", "-o", "jsonl")):
         assert "--as-details" in shell("post", "b", "--from", "-", stdin=text.encode(), status=2)
 
@@ -156,10 +159,6 @@ def test_a_row_overrides_the_options(shell, client):
 
 def test_a_title_above_json_is_not_taken_for_a_header(shell):
     assert "line 1: invalid JSON" in shell("post", "a", "--from", "-", stdin=b'Sizes\n{"details": 1}', status=2)
-
-
-def test_columns_that_set_options_are_named(shell):
-    assert "these columns set the jobs' options: key" in shell("post", "a", "--from", "-", stdin=b"sku,key\n1,C")
 
 
 def test_a_job_with_a_schedule_is_not_silently_posted_once(shell, client):
@@ -188,6 +187,7 @@ def test_a_table_has_typed_fields_and_says_where_its_other_columns_go(shell, cli
         (b"name,delay_ms\na,1.500\n", "such as 1500"),
         (b"name,not_before\na,2027-01-05 09:00\n", "no time zone"),
         (b"name,Name\na,b\n", 'two columns are "name"'),
+        (b"uuid,name,state\n0192f0c1-0000-7000-8000-000000000001,pay,TRASHED\n", "this TRASHED job would run again"),
         (b"task,x\na,b\n", 'a column called "name"'),
         (b"PK\x03\x04", "save the sheet as CSV"),
     ],
@@ -196,6 +196,14 @@ def test_a_table_has_typed_fields_and_says_where_its_other_columns_go(shell, cli
 def test_a_refusal_names_its_cause(shell, client, text, cause):
     output = shell("post", "--from", "-", stdin=text, status=2)
     assert cause in output and output.count("\n") == 1 and client.count() == 0, output
+
+
+def test_a_first_row_is_not_taken_for_a_header(shell, client):
+    for text in (b"ann@example.com\nbob@example.com", b"7,https://example.com/a\n8,https://example.com/b"):
+        assert "add a header" in shell("post", "mail", "--from", "-", stdin=text, status=2)
+    assert client.count() == 0
+    shell("post", "mail", "--from", "-", stdin=b"@odata.id,Price @ 5.5%\n7,8")
+    assert client.count() == 1
 
 
 def test_a_broken_line_does_not_swallow_the_next(shell, client):
@@ -278,11 +286,13 @@ def test_moving_jobs_leaves_nothing_behind_silently(shell):
             "--config",
             old.folder / "cluster.json",
         )
-        for _ in range(2):
-            output = shell("post", "--from", "-", "--keep-state", "--config", new.folder / "cluster.json", stdin=listed.encode())
-        for note in ("1 job claimed before", "1 job copied without the expiry", "2 jobs copied without a key", "1 job left out"):
+        command = ("post", "--from", "-", "--keep-state", "--config", new.folder / "cluster.json")
+        output = shell(*command, stdin=listed.encode())
+        assert "posted 0 jobs (4 duplicates)" in shell(*command, stdin=listed.encode())
+        for note in ("1 job claimed before", "2 jobs copied without a key", "1 job left out"):
             assert note in output
         assert [job.name for job in target.client.using(board=source.name).jobs()] == ["held", "running"]
+        assert list(target.client.using(board=source.name).jobs())[1].expires_on
         (trashed,) = target.client.using(board="mail").jobs(state="trashed")
         assert (trashed.state, trashed.last_failure) == ("TRASHED", "why")
         live = json.loads(shell("list", "--board", "mail", "--config", new.folder / "cluster.json"))

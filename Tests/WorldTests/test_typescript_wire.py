@@ -12,8 +12,8 @@ FILE = Path(__file__).resolve().parents[2] / "Clients/typescript/src/net/wire.ts
 HEAD = "// The cluster's answers, generated from /openapi.json by Tests/WorldTests/test_typescript_wire.py. Don't edit."
 #: The operations whose answers the library reads, besides those that give a job or a schedule.
 OPERATIONS = [
-    "claimFromBoards", "countJobs", "exchange", "getCaller", "keepSession", "listGroups", "listJobs", "listParents",
-    "listSchedules", "listSteps", "openExchangeSession", "openSession", "watchEvents",
+    "claimFromBoards", "countJobs", "exchange", "followJob", "getAnswer", "getCaller", "keepSession", "listGroups", "listJobs",
+    "listParents", "listSchedules", "listSteps", "openExchangeSession", "openSession", "watchEvents",
 ]
 PRIMITIVES = {"string": "string", "integer": "number", "number": "number", "boolean": "boolean", "null": "null"}
 #: Stands for a space at which no line is broken.

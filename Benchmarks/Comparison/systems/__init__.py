@@ -1,6 +1,5 @@
 """The compared systems, in the order of the tables."""
 
-from .beanstalkd import Beanstalkd
 from .etcd import Etcd
 from .jobboard import Jobboard, JobboardBatches, JobboardHTTP, JobboardHTTPBatches, JobboardShared, JobboardUnkept
 from .limit import Limit
@@ -13,5 +12,5 @@ from .zookeeper import ZooKeeper
 US = Jobboard
 PEERS = (
     JobboardShared, JobboardHTTP, JobboardBatches, JobboardHTTPBatches, JobboardUnkept, Limit, Etcd, ZooKeeper, Nats, RabbitMQ,
-    Valkey, Redis, RedisSingle, PostgreSQL, PostgreSQLSingle, Beanstalkd,
+    Valkey, Redis, RedisSingle, PostgreSQL, PostgreSQLSingle,
 )

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
@@ -20,6 +19,9 @@ const maxAttemptMessage = 1 << 10
 
 // errAttemptFailed never reaches a handler.
 var errAttemptFailed = errors.New("jobboard: a step has failed, and will be tried again")
+
+// errGoexit ends an attempt whose goroutine exits.
+var errGoexit error = &PanicError{}
 
 // Attempts sets how often a step is tried, for [StepWith] or for all steps of the task.
 // Default: the job's [MaxFailures], or 20 if it has no limit.
@@ -52,6 +54,7 @@ type storedError struct {
 	Type    string          `json:"type"`
 	Message string          `json:"message"`
 	Details json.RawMessage `json:"details,omitempty"`
+	Stack   string          `json:"stack,omitempty"`
 }
 
 // readError also takes the errors that other libraries have stored with their attributes instead of details.
@@ -63,11 +66,15 @@ func readError(step replay.Step) *StepError {
 	if json.Unmarshal(step.Value, &stored) != nil {
 		stored.Message = string(step.Value)
 	}
-	return &StepError{step.Name, stored.Type, stored.Message, cmp.Or(string(stored.Details), string(stored.Attributes))}
+	details := cmp.Or(string(stored.Details), string(stored.Attributes))
+	return &StepError{step.Name, stored.Type, stored.Message, details}
 }
 
 // describeError names the type of the error inside the library's wrappers.
 func describeError(err error) storedError {
+	if overdue, is := err.(overdueError); is {
+		return storedError{Type: "Timeout", Message: overdue.Error()}
+	}
 	subject := err
 	for each := err; each != nil; each = errors.Unwrap(each) {
 		switch each.(type) {
@@ -79,7 +86,8 @@ func describeError(err error) storedError {
 	}
 	var detailed detailedError
 	errors.As(err, &detailed)
-	return storedError{fmt.Sprintf("%T", subject), worker.FailureText(err.Error()), json.RawMessage(detailed.details)}
+	message, stack := messageAndStack(err)
+	return storedError{fmt.Sprintf("%T", subject), worker.FailureText(message), json.RawMessage(detailed.details), stack}
 }
 
 // takeStep takes a step through its attempts. A backoff is a wait like any other.
@@ -118,71 +126,109 @@ func (s *scope) takeStep(ctx context.Context, name string, rules *handler, funct
 func (s *scope) attempt(ctx context.Context, name string, rules *handler, function stepFunction) (stepOutcome, error) {
 	r := s.run
 	f := &r.flow
-	var failures int
-	f.locked(func() { failures = f.core.FailedAttempts(name) })
-	if failures == 0 {
-		if err := f.tellHandled(ctx, 0); err != nil {
-			return stepOutcome{}, err
-		}
+	if err := f.beforeAttempt(ctx, name); err != nil {
+		return stepOutcome{}, err
 	}
-	outcome, err := r.callWithin(ctx, name, rules.timeLimit, function)
+	inner := scopeOf(ctx)
+	observed, observeEnd := s.observe(ctx, name)
+	defer observeEnd(errGoexit)
+	if s.step == "" {
+		began := time.Now()
+		inner.deadline = &deadline{fail: func(err overdueError) {
+			inner.endAttempt()
+			observeEnd(err)
+			s.giveUp(ctx, name, rules, time.Since(began), err)
+		}}
+	}
+	outcome, err := inner.callWithin(observed, rules.timeLimit, function)
+	isLate := s.step == "" && !inner.deadline.meet()
+	inner.endAttempt()
+	observeEnd(err)
 	var isHalted bool
 	f.locked(func() { isHalted = f.hasHaltedInStep })
 	switch {
+	case isLate && context.Cause(r.ctx) == worker.ErrOverdue:
+		return outcome, ErrSuspended
 	case err == nil:
 		return outcome, nil
 	case r.ctx.Err() != nil:
+		f.locked(func() { f.noteCutOff(name) })
 		return outcome, wire.Interruption(r.ctx).Public()
 	case isHalted:
 		return outcome, ErrSuspended
 	case errors.Is(err, ErrSuspended):
 		return outcome, err
 	}
+	return s.fail(ctx, name, rules, outcome.took, err)
+}
+
+// endAttempt stops the output of a step's function, whose goroutines may still be running. It takes the lock.
+func (s *scope) endAttempt() { s.run.flow.locked(func() { s.running.hasEnded = true }) }
+
+// beforeAttempt records what the cluster must know before a step's function starts.
+func (f *workflow) beforeAttempt(ctx context.Context, name string) error {
+	var failures int
+	f.locked(func() { failures = f.core.FailedAttempts(name) })
+	if failures > 0 {
+		return nil
+	}
+	return f.tellHandled(ctx, 0)
+}
+
+// fail takes the error of an attempt. It records that and returns errAttemptFailed, or else returns the step's last error as its
+// outcome.
+func (s *scope) fail(ctx context.Context, name string, rules *handler, took time.Duration, err error) (stepOutcome, error) {
+	r := s.run
+	f := &r.flow
 	var retry *retryError
 	hasDelay := errors.As(err, &retry)
 	isLast := errors.As(err, &keptError{}) || (!hasDelay && rules.isFinal(err))
 	if s.step != "" && (!isLast || ctx.Err() != nil) {
 		// A job can't wait inside a step, so the attempts are the outer step's.
-		return outcome, err
+		return stepOutcome{}, err
 	}
+	var failures int
+	var hasRoomForStack bool
+	f.locked(func() { failures, hasRoomForStack = f.core.FailedAttempts(name), f.core.HasRoomForStack() })
 	failure := describeError(err)
-	log := r.logger().With("step", name, "attempt", failures+1, "error", failure.Message)
+	if !hasRoomForStack {
+		failure.Stack = ""
+	}
+	log := r.logger().With("step", name, "attempt", failures+1, "error", worker.FailureText(err.Error()))
 	if !isLast && !rules.isAtMostOnce && failures+1 < cmp.Or(rules.attempts, r.job.MaxFailures, defaultMaxFailures) {
 		if !hasDelay {
 			retry = &retryError{delay: r.delay(rules, failures, err)}
 		}
 		// Without room for the attempt, it is the last.
-		if problem := f.recordAttempt(ctx, name, failure, retry.delay, outcome.took); problem == nil {
+		if problem := f.recordAttempt(ctx, name, failure, retry.delay, took); problem == nil {
 			log.Warn("a step has failed, and will be tried again")
-			return outcome, errAttemptFailed
+			s.noteFailure(ctx, name, failure, false)
+			return stepOutcome{}, errAttemptFailed
 		} else if !errors.Is(problem, ErrTooLarge) {
-			return outcome, f.unrecorded(problem)
+			return stepOutcome{}, f.unrecorded(problem)
 		}
 	}
 	log.Error("a step has failed for good")
-	return stepOutcome{kind: "error", value: failure, took: outcome.took}, nil
+	s.noteFailure(ctx, name, failure, true)
+	return stepOutcome{kind: "error", value: failure, took: took}, nil
 }
 
-// callWithin asks the function to stop at its time limit, and has the job held if it doesn't. A panic is its error.
-func (r *run) callWithin(ctx context.Context, name string, limit time.Duration, call stepFunction) (o stepOutcome, err error) {
-	if limit > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, limit, ErrTimeLimit)
-		defer cancel()
-		overdue := time.AfterFunc(max(limit, limit+r.flow.stepGrace), func() {
-			const text = "the step %q has not returned %v after its time limit of %v"
-			r.flow.locked(func() { _ = r.flow.hold(fmt.Sprintf(text, name, r.flow.stepGrace, limit)) })
-			r.cancel(worker.ErrOverdue)
-		})
-		defer overdue.Stop()
+// noteFailure keeps a failure that the handler can't get, since it has returned without cancelling the step.
+func (s *scope) noteFailure(ctx context.Context, name string, failure storedError, isLast bool) {
+	f := &s.run.flow
+	f.mu.Lock()
+	defer f.unlock()
+	if !f.hasReturned || s.step != "" || ctx.Err() != nil || f.unawaited != nil {
+		return
 	}
-	began := time.Now()
-	protect(func() (err error) { o.value, err = call(ctx); return err }, func(failure error) { err = failure })
-	return stepOutcome{kind: "value", value: o.value, took: time.Since(began)}, err
+	const text = "the step %q has failed after its handler returned; wait for it, or cancel its context: %s"
+	if f.unawaited = fmt.Errorf(text, name, failure.Message); isLast {
+		f.unawaited = f.errors.ofSteps(f.unawaited, name)
+	}
 }
 
 func (f *workflow) recordAttempt(ctx context.Context, name string, failure storedError, delay, took time.Duration) error {
-	failure.Message = strings.ToValidUTF8(failure.Message[:min(len(failure.Message), maxAttemptMessage)], "")
+	failure.Message = cutText(failure.Message, maxAttemptMessage)
 	value, err := encodeValue(failure, "the error")
 	if err != nil {
 		return err
@@ -194,7 +240,7 @@ func (f *workflow) recordAttempt(ctx context.Context, name string, failure store
 		return ErrTooLarge
 	}
 	body := f.claim.about("record").Array("steps", f.claim.held.WithMark(attempt.Timed(took).Body))
-	if err = f.claim.perform(context.WithoutCancel(ctx), body); err == nil {
+	if err = f.claim.record(context.WithoutCancel(ctx), body); err == nil {
 		f.locked(func() { f.core.Attempted(name, attempt, value, time.Now()) })
 	}
 	return err
@@ -213,7 +259,7 @@ func (f *workflow) tellHandled(ctx context.Context, room int) error {
 	}
 	for part := range slices.Chunk(names, replay.MaxStepsAtOnce) {
 		body := f.claim.about("record").Raw("handled", jsontext.Must(part))
-		if err := f.claim.perform(context.WithoutCancel(ctx), body); err != nil {
+		if err := f.claim.record(context.WithoutCancel(ctx), body); err != nil {
 			return f.unrecorded(err)
 		}
 		f.locked(func() { f.core.Told(part) })

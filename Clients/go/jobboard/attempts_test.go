@@ -136,21 +136,28 @@ func TestATasksTimeLimitIsForEachStretchOfCodeAndIsNotPosted(t *testing.T) {
 	equal(t, []any{e.String(), job.MaxRun}, []any{"<nil>", jobboard.Milliseconds(0)})
 }
 
-func TestAStepThatIgnoresItsTimeLimitHoldsTheJob(t *testing.T) {
+func TestEachStartOfAStepThatIgnoresItsTimeLimitCounts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the worker waits 5 s for the handler")
 	}
 	t.Parallel()
 	ctx, client := setUp(t)
+	var e effects
 	worker := workerWith(client, func(inner context.Context, _ *job) (any, error) {
-		hang := func(context.Context) (any, error) { <-ctx.Done(); return nil, nil }
-		return jobboard.StepWith(inner, "ship", hang, jobboard.TimeLimit(time.Millisecond))
+		hang := func(context.Context) (any, error) { e.add("ship"); <-ctx.Done(); return nil, nil }
+		_, err := jobboard.StepWith(inner, "ship", hang, jobboard.TimeLimit(time.Millisecond), jobboard.Attempts(2), noBackoff)
+		if failure := new(jobboard.StepError); errors.As(err, &failure) {
+			return failure.Type + ": " + failure.Message, nil
+		}
+		return nil, err
 	})
 	worker.SetStepGrace(time.Millisecond)
 	start(t, worker)
-	job := when(ctx, t, must(echo.Post(ctx, client, nil)), isHeld)
-	contains(t, job.Held.Reason, `"ship" has not returned`)
-	equal(t, job.Failures, 0)
+	job := when(ctx, t, must(echo.Post(ctx, client, nil)), func(job *jobboard.JobInfo) bool {
+		return isHeldOrFailed(job) || job.State == jobboard.Complete
+	})
+	contains(t, string(job.Result), "Timeout: outcome unknown: ")
+	equal(t, []any{e.String(), job.Failures}, []any{"ship ship", 0})
 }
 
 func TestAStoppingWorkerStartsNoFurtherStep(t *testing.T) {

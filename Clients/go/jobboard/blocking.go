@@ -93,8 +93,11 @@ func (w *wait) receive() error {
 		if !hasSignal {
 			return nil
 		}
+		if err := f.mark(w.ctx, func() []replay.NewStep { return f.core.MarksBeforeWaits(w.Wait) }); err != nil {
+			return err
+		}
 		body := worker.WithSteps(c.about("record"), &c.held, w.Unrecorded)
-		if err := c.perform(context.WithoutCancel(w.ctx), body); err != nil {
+		if err := c.record(context.WithoutCancel(w.ctx), body); err != nil {
 			return f.unrecorded(err)
 		}
 		c.noteProgress(w.Names[0])
@@ -121,13 +124,10 @@ func (w *wait) block() error {
 		f.wakeWatcher()
 	}
 	f.unlock()
-	select {
-	case <-w.ended:
-	case <-w.ctx.Done():
-	case <-f.claim.ctx.Done():
-	}
+	w.stay()
 	f.mu.Lock()
-	if w.ctx.Err() != nil {
+	w.scope.hasOutwaited = w.scope.hasOutwaited || w.ctx.Err() == context.DeadlineExceeded
+	if w.isCancelled() {
 		w.end(wire.Interruption(w.ctx).Public())
 	} else if f.claim.ctx.Err() != nil {
 		w.end(wire.Interruption(f.claim.ctx).Public())
@@ -137,6 +137,22 @@ func (w *wait) block() error {
 	f.core.Unblock(w.Wait, f.core.LastSeen)
 	f.review()
 	return w.err
+}
+
+// isCancelled ignores the deadline of the wait's context, which a suspended job would not see either.
+func (w *wait) isCancelled() bool { return w.ctx.Err() == context.Canceled }
+
+// stay returns once the wait has ended or is cancelled, or the run is over.
+func (w *wait) stay() {
+	for done := w.ctx.Done(); !w.isCancelled(); done = nil {
+		select {
+		case <-done:
+		case <-w.ended:
+			return
+		case <-w.scope.run.ctx.Done():
+			return
+		}
+	}
 }
 
 // end lets a blocked wait return. Only the first call counts.
@@ -151,7 +167,7 @@ func (w *wait) end(err error) {
 
 // suspendIn ends a blocked wait that is still needed, and leaves it to the job's next run.
 func (w *wait) suspendIn(s *scope) {
-	if !w.hasEnded && w.ctx.Err() == nil {
+	if !w.hasEnded && !w.isCancelled() {
 		s.awaited = append(s.awaited, w.Wait)
 		s.run.flow.core.IsSuspending = true
 		w.end(ErrSuspended)

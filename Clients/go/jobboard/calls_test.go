@@ -193,15 +193,13 @@ func TestOnlyJobsThatHadPassedAChangeLackItsVersion(t *testing.T) {
 	equal(t, it.log.count("level="), 0)
 }
 
-func TestOlderCodeWarnsOfAJobThatHasAVersion(t *testing.T) {
-	it := newTrial(t, func(ctx context.Context, job *job) (any, error) {
-		if len(job.Steps) == 0 {
-			_, _ = jobboard.HasVersion(ctx, "mail")
-		}
-		return nil, errors.Join(jobboard.Sleep(ctx, "nap", 0), do(ctx, "old", nothing))
+func TestAVersionHasADuration(t *testing.T) {
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
+		_, err := jobboard.HasVersion(ctx, "mail")
+		return nil, errors.Join(err, jobboard.Reject(errBoom))
 	})
-	must(it.run(t, nil).Result(it.ctx))
-	equal(t, it.log.count("version=mail"), 1)
+	version := trashed(ctx, t, handle).Steps[0]
+	equal(t, []any{version.Name, version.Duration}, []any{"$version:mail", jobboard.Milliseconds(2)})
 }
 
 func TestMistakesWithRacesAndContinuingTrashTheJob(t *testing.T) {

@@ -30,8 +30,8 @@ type Mismatch struct {
 // or whose handlers fail or panic before the end of their recorded steps.
 // Call it before a deployment. It needs only the role read, and claims nothing.
 //
-// No step's function runs, and calls of a [Client] with the handler's context can't write. But the middleware and the code
-// between steps do run.
+// No step's function runs, and calls of a [Client] with the handler's context can't write. Nothing is emitted or answered.
+// But the middleware and the code between steps do run.
 func (w *Worker) Check(ctx context.Context) (found []Mismatch, err error) {
 	config, err := w.completeConfig()
 	if err != nil {

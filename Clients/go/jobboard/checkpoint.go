@@ -124,7 +124,8 @@ func keptOutcome(job *JobInfo) *worker.Ending {
 }
 
 // SaveCheckpoint stores up to 64 KiB of JSON with the handler's job until it is complete, for [LoadCheckpoint].
-// The value must not be null.
+// The value must not be null. What the handler has emitted before becomes final.
+// After a wait has returned [ErrSuspended], it stores nothing, and returns that too.
 func SaveCheckpoint(ctx context.Context, value any) error {
 	s, problem := handlerScope(ctx, "SaveCheckpoint")
 	data, err := encodeValue(value, "the checkpoint")
@@ -135,6 +136,15 @@ func SaveCheckpoint(ctx context.Context, value any) error {
 		return invalid("a checkpoint can't be null; to start over, save an empty value")
 	}
 	r := s.run
+	var isSuspending bool
+	r.flow.locked(func() { isSuspending = s.isSuspending() })
+	if isSuspending {
+		return ErrSuspended
+	}
+	// The next run goes on from here. But if this is inside a step, it repeats the code before that step.
+	if s.step == "" && !r.output.Load().finalize(ctx) {
+		return wire.Interruption(ctx).Public()
+	}
 	r.checkpoint.mu.Lock()
 	defer r.checkpoint.mu.Unlock()
 	checkpoint := withValue(r.checkpoint.data, data, r.job.Steps)

@@ -13,7 +13,7 @@ import (
 
 // Call posts a child of the handler's job, and returns its result, or [ErrSuspended] until it has ended.
 // If the child is trashed, the error is a [*JobError], which trashes this job if the handler returns it.
-// If its result doesn't fit R, this job is held.
+// This job is held if the result doesn't fit R, or if the step has called another task or other arguments.
 // Trashing this job cancels the child, unless that has the option [Detach] or another job waits for it.
 func Call[R any](ctx context.Context, name string, job NewJob) (result R, err error) {
 	results, err := callChildren[R](ctx, name, []NewJob{job}, false)
@@ -80,12 +80,14 @@ func (j NewJob) digest() string {
 // childStep takes the child, and the job that calls it.
 func childStep(child *NewJob, caller *JobInfo, trace string) replay.NewStep {
 	board := cmp.Or(child.board, caller.Board)
-	step := replay.NewStep{Kind: "child", Board: board, Digest: child.digest()}
+	step := replay.NewStep{Kind: "child", Board: board, Digest: child.digest(), Task: child.Name(), Details: child.details}
 	step.AddJob = func(body jsontext.Object) (jsontext.Object, error) {
-		job := *child
-		job.fields.UUID = cmp.Or(job.fields.UUID, wire.NewUUID())
-		encoded, err := job.encode(board, trace)
-		return body.Flag("detach", job.isDetached).Raw("job", encoded), cmp.Or(err, checkBoard(board))
+		job, err := child.addTo(make(jsontext.Object, 0, child.room()+len(trace)), board, wire.NewUUID(), trace)
+		return body.Flag("detach", child.isDetached).Raw("job", job.End()), cmp.Or(err, checkBoard(board))
+	}
+	if refusal := child.checkDeferred(); refusal != nil {
+		// A child that the job has already is not refused.
+		step.AddJob = func(jsontext.Object) (jsontext.Object, error) { return nil, refusal }
 	}
 	return step
 }

@@ -35,12 +35,14 @@ type claim struct {
 	hasNoHookAbove atomic.Bool
 	// returned is the result of a child. It is set before the run counts as ended.
 	returned []byte
+	// output is nil until the run has something to send.
+	output atomic.Pointer[sender]
 }
 
 func (j *JobInfo) forCore() worker.Job {
 	return worker.Job{
 		Board: j.Board, UUID: j.UUID, Name: j.Name, Fence: j.Fence, MaxRun: j.MaxRun.Duration(), MaxFailures: j.MaxFailures,
-		CountedFailures: j.countedFailures(), Signals: len(j.Signals), IsInGroup: j.Group != "",
+		CountedFailures: j.countedFailures(), IsInGroup: j.Group != "",
 	}
 }
 
@@ -80,6 +82,12 @@ func (c *claim) perform(ctx context.Context, body jsontext.Object) error {
 	})
 }
 
+// record is perform for steps, which come after the output so far.
+func (c *claim) record(ctx context.Context, body jsontext.Object) error {
+	c.output.Load().flush()
+	return c.perform(ctx, body)
+}
+
 // noteProgress takes a step that this run has recorded.
 func (c *claim) noteProgress(name string) {
 	if !replay.IsInternal(name) {
@@ -102,7 +110,7 @@ func (c *claim) recordResult(ctx context.Context, result replay.NewStep) error {
 	if result.Kind == "error" {
 		marked = c.held.WithMark(result.Body)
 	}
-	err := c.perform(ctx, c.about("record").Array("steps", marked))
+	err := c.record(ctx, c.about("record").Array("steps", marked))
 	if err != nil && (errors.Is(err, ErrClaimLost) || context.Cause(c.ctx) == ErrClaimLost) {
 		// The work is done, so the job's compensation and its next run must know of it.
 		if refusal := c.windUp(ctx, jsontext.Object{}.Array("steps", steps)); refusal.Has(wire.TooLarge) {
@@ -120,12 +128,15 @@ func (c *claim) recordResult(ctx context.Context, result replay.NewStep) error {
 
 // recordWaits reports whether the cluster has taken the steps. The run's ending has to deal with a refusal that lasts.
 func (c *claim) recordWaits(steps []replay.NewStep) bool {
+	c.output.Load().flush()
 	body := worker.WithSteps(c.about("record"), &c.held, steps).String("who", c.loop.session.who).End()
 	if err := c.loop.cluster.Share(c.ctx, &transport.Operation{Body: body, HandlesOverload: true}).Err; err != nil {
 		c.loop.warnIfFull(&c.held, err)
 		return false
 	}
-	c.noteProgress(steps[0].Name)
+	for _, step := range steps {
+		c.noteProgress(step.Name)
+	}
 	return true
 }
 

@@ -1,12 +1,10 @@
 package jobboard
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"log/slog"
 	"strings"
-	"sync"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/handling"
@@ -33,8 +31,6 @@ type cluster struct {
 	*transport.Cluster
 	traceparent func(context.Context) string
 	results     results
-	// mergedTasks has the names of the tasks whose constant key has been warned of.
-	mergedTasks sync.Map
 }
 
 // NewClient checks the configuration and reads its files. It connects at the first call.
@@ -97,10 +93,17 @@ func (c *Client) Post(ctx context.Context, jobs ...NewJob) ([]Posted, error) {
 // same key and jobs gets the same answer and has no effect, also from another process. It doesn't use [Config.Traceparent],
 // since a repeated call must send the same request.
 func (c *Client) PostOnce(ctx context.Context, idempotencyKey string, jobs ...NewJob) ([]Posted, error) {
-	if idempotencyKey == "" || strings.ContainsFunc(idempotencyKey, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return nil, invalid("an idempotency key must have 1 to 128 visible ASCII characters")
+	if err := checkIdempotencyKey(idempotencyKey); err != nil {
+		return nil, err
 	}
 	return c.post(ctx, idempotencyKey, jobs)
+}
+
+func checkIdempotencyKey(key string) error {
+	if key == "" || strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return invalid("an idempotency key must have 1 to 128 visible ASCII characters")
+	}
+	return nil
 }
 
 func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted, error) {
@@ -110,6 +113,17 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 	if err := handling.CheckPost(ctx); err != nil {
 		return nil, err
 	}
+	for i := range jobs {
+		if jobs[i].mayBeMerged() {
+			return c.postUnmerged(ctx, key, jobs)
+		}
+	}
+	posted, _, err := c.send(ctx, key, jobs)
+	return posted, err
+}
+
+// send also returns the cluster's answer for each job.
+func (c *Client) send(ctx context.Context, key string, jobs []NewJob) ([]Posted, []transport.PostedJob, error) {
 	board := cmp.Or(jobs[0].board, c.board)
 	trace := ""
 	if key == "" {
@@ -120,7 +134,7 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 	for i := range jobs {
 		job := &jobs[i]
 		if other := cmp.Or(job.board, c.board); other != board {
-			return nil, invalid("the jobs of one post must be on one board, not on %s and %s", board, other)
+			return nil, nil, invalid("the jobs of one post must be on one board, not on %s and %s", board, other)
 		}
 		if job.fields.UUID == "" && key == "" {
 			posted[i].UUID = wire.NewUUID()
@@ -133,49 +147,31 @@ func (c *Client) post(ctx context.Context, key string, jobs []NewJob) ([]Posted,
 	}
 	var err error
 	if op.Body, err = postBody(jobs, posted, board, trace); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if op.Outcome = c.cluster.Post(ctx, &op, key); op.Err != nil {
-		return nil, op.Err.Public()
+		return nil, nil, op.Err.Public()
 	}
 	// After a failure, an exchange that others share may still need it.
 	postBuffers.Put(op.Body)
 	if len(op.Posted) != len(jobs) {
-		return nil, wire.NewError(wire.BadAnswer, "a post was answered without its jobs").After(true).Public()
+		return nil, nil, wire.NewError(wire.BadAnswer, "a post was answered without its jobs").After(true).Public()
 	}
 	for i := range op.Posted {
 		each := &op.Posted[i]
 		// What our own earlier attempt has posted isn't a duplicate to the caller.
 		posted[i] = Posted{each.UUID, board, each.Duplicate && each.UUID != posted[i].UUID}
-		c.warnOfPost(&jobs[i], each, posted[i].Duplicate)
+		c.warnOfPost(each, posted[i].Duplicate)
 	}
-	return posted, nil
+	return posted, op.Posted, nil
 }
 
-func (c *Client) warnOfPost(job *NewJob, answer *transport.PostedJob, isDuplicate bool) {
+func (c *Client) warnOfPost(answer *transport.PostedJob, isDuplicate bool) {
 	if isDuplicate && State(answer.State) == Trashed {
 		c.Logger().Warn("nothing was posted: a cancelled or failed job has this uuid or key", "job", answer.UUID)
 	}
-	if isDuplicate && job.hasTaskKey && !answer.Partial && !answer.Gone {
-		c.warnIfMerged(job, answer.Details)
-	}
 	if answer.AfterUnknownGroup && !answer.Duplicate {
 		c.Logger().Warn("a job doesn't wait, since its group is unknown", "job", answer.UUID, "group", answer.ParentGroup)
-	}
-}
-
-// warnIfMerged takes a job with its task's key, and the details of the job that holds that.
-func (c *Client) warnIfMerged(job *NewJob, details []byte) {
-	if _, wasWarned := c.cluster.mergedTasks.Load(job.fields.Name); wasWarned || bytes.Equal(job.details, details) {
-		return
-	}
-	if bytes.Equal(jsontext.AppendCanonical(nil, job.details), jsontext.AppendCanonical(nil, details)) {
-		return
-	}
-	if _, wasWarned := c.cluster.mergedTasks.LoadOrStore(job.fields.Name, true); !wasWarned {
-		const text = "a post was merged into a job with other details, since its task has a constant Key; " +
-			"for a key that depends on the details, use KeyFrom"
-		c.Logger().Warn(text, "task", job.fields.Name, "key", *job.fields.Key)
 	}
 }
 
@@ -229,15 +225,21 @@ func (c *Client) SignalKey(ctx context.Context, key, name string, value any) err
 }
 
 func (c *Client) signal(ctx context.Context, by, job, name string, value any) error {
+	body := jsontext.Object{}.String("action", "signal").String("board", c.board).String(by, job)
+	body, err := c.withSignal(ctx, body, name, value)
+	if err != nil {
+		return err
+	}
+	return c.cluster.Share(ctx, &transport.Operation{Body: body.End(), NeedsKey: true}).Err.Public()
+}
+
+// withSignal adds a signal to a request, if it is valid and may be sent from this context.
+func (c *Client) withSignal(ctx context.Context, body jsontext.Object, name string, value any) (jsontext.Object, error) {
 	data, err := encodeValue(value, "the signal's value")
 	if err = cmp.Or(err, checkName(name), checkBoard(c.board)); err != nil {
-		return err
+		return nil, err
 	}
-	if err := handling.CheckPost(ctx); err != nil {
-		return err
-	}
-	body := jsontext.Object{}.String("action", "signal").String("board", c.board).String(by, job).String("name", name)
-	return c.cluster.Share(ctx, &transport.Operation{Body: body.Raw("value", data).End(), NeedsKey: true}).Err.Public()
+	return body.String("name", name).Raw("value", data), handling.CheckPost(ctx)
 }
 
 func checkName(name string) error {

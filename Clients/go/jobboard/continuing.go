@@ -37,6 +37,9 @@ func ContinueWith(ctx context.Context, details any) error {
 	if err := s.letOthersReplay(ctx, 0, f.core.IsReplayed); err != nil {
 		return err
 	}
+	if err := s.admitNew(ctx, f.core.CheckPath); err != nil {
+		return err
+	}
 	if len(f.followUps) > 0 {
 		return final(invalid("a job can't continue after FollowUp, since those jobs would be lost; post them in a step"))
 	}

@@ -36,7 +36,9 @@ func TestAClaimIsAStrayOnlyAfterAWhileAndThenNeverStarts(t *testing.T) {
 func TestWhatFollowsARefusedEnding(t *testing.T) {
 	job := &worker.Job{Board: "b"}
 	keyed := worker.Consume(job, []byte("7"), followUpsOf([]NewJob{NewTask[int, int]("t").Job(1, Key("k"))}))
-	child := worker.Suspend(job, []replay.NewStep{{Name: "c", Body: []byte("{}"), Board: "b"}}, []string{"c"}, true)
+	child := worker.Suspend(job, replay.Suspension{
+		Steps: []replay.NewStep{{Name: "c", Body: []byte("{}"), Board: "b"}}, Awaited: []string{"c"}, NeedsAll: true,
+	})
 	for _, each := range []struct {
 		ending *worker.Ending
 		code   Code

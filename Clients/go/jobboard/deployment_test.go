@@ -243,3 +243,17 @@ func TestAGroupGoesOnWhileALargeOutcomeWaitsForItsQuota(t *testing.T) {
 	must(index.Result(ctx))
 	equal(t, []any{runs.Load(), must(index.Job(ctx)).Failures}, []any{int32(1), 0})
 }
+
+func TestARefusedOutcomeThatNoStepTakesTrashesItsJob(t *testing.T) {
+	t.Parallel()
+	ctx, client := setUp(t)
+	is(t, client.SetGroup(ctx, jobboard.GroupPolicy{Pattern: "full", MaxJobs: jobboard.NoJobs}), nil)
+	start(t, workerWith(client, func(ctx context.Context, _ *job) (any, error) {
+		next := echo.Job(strings.Repeat("x", 600<<10), jobboard.Group("full"))
+		return nil, jobboard.FollowUp(ctx, next, next)
+	}))
+	// So short a claim leaves the worker no time to wait for the quota.
+	job := when(ctx, t, must(echo.Post(ctx, client, nil, jobboard.MaxRun(30*time.Second))), isHeldOrFailed)
+	equal(t, []any{job.State, job.Claims}, []any{jobboard.Trashed, 1})
+	contains(t, job.LastFailure, "can't be stored")
+}

@@ -3,8 +3,11 @@ package jobboard
 import (
 	"errors"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
@@ -123,7 +126,7 @@ var ErrJobCancelled = errors.New("the job was cancelled")
 type JobError struct {
 	UUID    string // The id of the job that is in the trash.
 	Step    string // The step that has called it, if it is a child.
-	Failure string // Its last failure; of a child, the last 1 KiB.
+	Failure string // Its last failure; of a child, the last 1 KiB, which from format 7 begins with its first line.
 }
 
 // Error names the job, and gives one line of its failure.
@@ -135,13 +138,39 @@ func (e *JobError) Error() string {
 	if e.Is(ErrJobCancelled) {
 		return what + " was cancelled"
 	}
-	// Python's failures end with the error, and Go's begin with it.
-	lines := strings.Split(strings.TrimSpace(e.Failure), "\n")
-	line := lines[0]
-	if strings.HasPrefix(line, "Traceback") {
-		line = lines[len(lines)-1]
+	return strings.TrimSuffix(what+" is in the trash: "+printable(summary(e.Failure)), ": ")
+}
+
+// summary returns the line of a failure that has the error. That is the first, except in a traceback of Python.
+func summary(failure string) string {
+	lines := strings.Split(strings.TrimSpace(failure), "\n")
+	if strings.HasPrefix(failure, "Traceback (most recent call last)") || isCutTraceback(failure) {
+		for _, line := range slices.Backward(lines) {
+			if line != "" && line[0] != ' ' && line[0] != '\t' {
+				return strings.TrimSpace(line)
+			}
+		}
 	}
-	return strings.TrimSuffix(what+" is in the trash: "+line, ": ")
+	return strings.TrimSpace(lines[0])
+}
+
+// isCutTraceback is for a child's step of format 6, which has only the last 1 KiB, from the start of a character.
+func isCutTraceback(failure string) bool {
+	return len(failure) >= 1021 && len(failure) <= 1024 &&
+		!regexp.MustCompile(`^\S+: `).MatchString(failure) && regexp.MustCompile(`(?m)^  .*\n\S`).MatchString(failure)
+}
+
+// printable spells out the characters of another program's text that a terminal would act on.
+func printable(text string) string {
+	var result strings.Builder
+	for _, each := range text {
+		if unicode.IsControl(each) {
+			fmt.Fprintf(&result, `\x%02x`, each)
+		} else {
+			result.WriteRune(each)
+		}
+	}
+	return result.String()
 }
 
 // Is reports whether target is [ErrJobCancelled] and the job was cancelled.

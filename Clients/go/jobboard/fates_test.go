@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -121,7 +122,7 @@ func TestARestoreReopensOnlyTheErrorsThatHaveEndedTheJob(t *testing.T) {
 		return errors.As(handled, new(*jobboard.JobError)), nil
 	})
 	handle := it.run(t, nil)
-	steps := trashed(it.ctx, t, handle).Steps
+	steps := slices.DeleteFunc(trashed(it.ctx, t, handle).Steps, func(step jobboard.StepInfo) bool { return step.Name[0] == '$' })
 	equal(t, []bool{steps[0].Unhandled, steps[1].Unhandled, steps[2].Unhandled}, []bool{false, true, true})
 	isRestored.Store(true)
 	is(t, it.client.Restore(it.ctx, handle.UUID, jobboard.RestoreOptions{KeepSteps: true}), nil)

@@ -74,6 +74,11 @@ func First(ctx context.Context, name string, waits ...Wait) (int, error) {
 	return reply.Index, f.readValue(reply.Steps[0], into)
 }
 
+func isPointerOrNil(into any) bool {
+	value := reflect.ValueOf(into)
+	return into == nil || (value.Kind() == reflect.Pointer && !value.IsNil())
+}
+
 func checkRace(waits []Wait, ownBoard string) error {
 	if len(waits) == 0 || len(waits) > replay.MaxStepsAtOnce {
 		return invalid("First needs 1 to %d waits; got %d", replay.MaxStepsAtOnce, len(waits))
@@ -83,7 +88,7 @@ func checkRace(waits []Wait, ownBoard string) error {
 		if each.step.Kind == "" {
 			return invalid("the wait %d of First is empty; make it with ForSignal, ForDuration, ForTime or ForChild", i)
 		}
-		if into := reflect.ValueOf(each.into); each.into != nil && (into.Kind() != reflect.Pointer || into.IsNil()) {
+		if !isPointerOrNil(each.into) {
 			return invalid("the wait %d of First needs a pointer for its value, or nil; got a %T", i, each.into)
 		}
 		if other := cmp.Or(each.job.board, ownBoard); each.step.Kind == "child" {

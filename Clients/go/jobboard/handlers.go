@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
 
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
 
@@ -19,15 +21,35 @@ func CurrentJob(ctx context.Context) *JobInfo {
 	return nil
 }
 
-// ReportProgress records up to 1 KiB of JSON with the handler's job. If this run ends early, the next one finds it in
-// [JobInfo.LastProgress].
+// ReportProgress records up to 1 KiB of JSON with the handler's job. Once the job is suspended or this run has failed, it is in
+// [JobInfo.LastProgress]. While the run [IsReplaying], it records nothing, so progress never runs backwards. Nor does it after a
+// wait has returned [ErrSuspended], and it then returns that too.
 func ReportProgress(ctx context.Context, value any) error {
 	s, problem := handlerScope(ctx, "ReportProgress")
 	data, err := encodeValue(value, "the progress")
 	if err = cmp.Or(problem, err); err != nil {
 		return err
 	}
+	var isSuspending, isReplaying bool
+	s.run.flow.locked(func() { isSuspending, isReplaying = s.isSuspending(), s.isReplaying() })
+	switch {
+	case isSuspending:
+		return ErrSuspended
+	case isReplaying:
+		return nil
+	}
 	return s.run.perform(ctx, s.run.about("extend").Raw("progress", data))
+}
+
+// IsReplaying reports whether the handler is repeating code that an earlier run has passed: it has neither asked for all the
+// steps that earlier runs have finished or tried, nor begun new work. It is false inside a step, and outside a handler.
+//
+// Use it to keep metrics and spans from being repeated, never to decide which steps to take.
+func IsReplaying(ctx context.Context) (isReplaying bool) {
+	if s := scopeOf(ctx); s != nil {
+		s.run.flow.locked(func() { isReplaying = s.isReplaying() })
+	}
+	return isReplaying
 }
 
 // FollowUp adds jobs that are posted to the board of the handler's job if this run succeeds, atomically with its result.
@@ -64,8 +86,14 @@ func FollowUp(ctx context.Context, jobs ...NewJob) error {
 	if f.continuation != nil {
 		return errContinued
 	}
-	before := len(f.followUps)
-	f.followUps = append(f.followUps, traced...)
+	before, all := len(f.followUps), f.followUps
+	for _, job := range traced {
+		if job, err = job.asFollowUp(r.job.Key, all); err != nil {
+			return f.refused(err)
+		}
+		all = append(all, job)
+	}
+	f.followUps = all
 	if before <= maxFollowUps && len(f.followUps) > maxFollowUps {
 		// It isn't an error yet, since the run may still end otherwise and drop them.
 		r.logger().Warn("a job has too many follow-ups, and will be trashed when its handler returns", "limit", maxFollowUps)
@@ -93,6 +121,8 @@ func Parents(ctx context.Context) iter.Seq2[*JobInfo, error] {
 				index++
 				if index > seen {
 					seen = index
+					// An OnTrash job might take the marks for work to undo.
+					parent.Steps = slices.DeleteFunc(parent.Steps, func(step StepInfo) bool { return replay.IsMark(step.Name) })
 					if !yield(parent, nil) {
 						break
 					}

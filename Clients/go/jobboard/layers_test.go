@@ -15,7 +15,7 @@ import (
 // layers has the module's folders from the bottom up. A folder may import only those of lower layers.
 var layers = [][]string{
 	{"expect", "handling", "history", "jsontext", "node", "pace", "shell", "testmode", "wire"},
-	{"replay"},
+	{"output", "replay"},
 	{"transport", "worker"},
 	{"jobboard"},
 	{"jobboardtest", "outbox"},
@@ -71,6 +71,7 @@ func TestTheCoresHaveNoClockGoroutineLockOrRandomness(t *testing.T) {
 	impure := regexp.MustCompile(`time\.(Now|Since|Until|After|Sleep|New\w+|Tick)\b|\bchan\b|\tgo |\.Run\.|NewUUID`)
 	const common = `cmp|fmt|slices|strings|time|encoding/json|.*/(jsontext|wire)`
 	allowed := map[string]string{
+		"output": common,
 		"pace":   `slices|time`,
 		"replay": common + `|crypto/sha256|encoding/hex|maps|math|strconv|unicode|unicode/utf8|.*/shell`,
 		// The context is only for the error of a time limit.

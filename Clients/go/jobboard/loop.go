@@ -27,13 +27,15 @@ type workerLoop struct {
 	// base has the values of Run's context. Requests use io, and the waiting claim uses claims, which ends at the stop.
 	base, io, claims context.Context
 	endClaims        context.CancelFunc
-	// finished has room for every slot, and answers for every request, so that neither blocks after the loop.
+	// finished has room for every run, and answers for every request, so that neither blocks after the loop.
 	finished chan worker.FinishedRun
 	answers  chan event
 	requests sync.WaitGroup
-	// starts has room for every slot too. freeRunners counts the goroutines that will take a run from it at once.
+	// starts has room for every slot. freeRunners counts the goroutines that will take a run from it at once.
 	starts      chan *run
 	freeRunners atomic.Int32
+	// emitting has an item for each request with output that is in flight.
+	emitting chan struct{}
 	// windUps counts the reports of lost runs that are in flight.
 	windUps      sync.WaitGroup
 	warnedOfFull atomic.Pointer[time.Time]
@@ -57,8 +59,8 @@ func newWorkerLoop(ctx context.Context, w *Worker, config *WorkerConfig) *worker
 		worker: w, config: config, cluster: c, log: c.Log, session: &session{cluster: c, config: config},
 		isTest: testmode.SkipsSleeps(ctx), stop: ctx.Done(), base: context.WithoutCancel(ctx),
 		core:     worker.NewCore(settings, c.Log),
-		finished: make(chan worker.FinishedRun, config.Concurrency), starts: make(chan *run, config.Concurrency),
-		answers: make(chan event, worker.MaxReports+2*(worker.MaxOverdue+1)),
+		finished: make(chan worker.FinishedRun, 2*config.Concurrency), starts: make(chan *run, config.Concurrency),
+		answers: make(chan event, worker.MaxReports+2*(worker.MaxOverdue+1)), emitting: make(chan struct{}, maxEmitting),
 	}
 }
 
@@ -177,11 +179,12 @@ func (l *workerLoop) perform(a worker.Action) {
 	case worker.DoEnd:
 		r.cancel(a.Cause)
 	case worker.DoForget:
-		r.logger().Warn("a handler has not returned since its context ended, and keeps its slot", "cause", a.Cause)
+		r.logger().Warn("a handler has not returned since its context ended", "cause", a.Cause)
 		r.logVerdict(a.Cause)
 	case worker.DoSettle:
 		// It may never have started.
 		r.cancel(nil)
+		r.output.Load().close()
 		r.ledger.remove(r.job.Fence, a.WasRefused)
 		if a.WasRefused {
 			l.windUpLater(r)

@@ -46,7 +46,7 @@ type CountQuery struct {
 }
 
 // Count returns the number of the board's jobs. Without a filter it is exact and takes constant time, and [Complete] counts
-// every job that was ever consumed. With a filter, it reads the matching jobs as [Client.Jobs] does.
+// every job that was ever consumed. With a filter, it counts what [Client.Jobs] would list, without downloading details.
 func (c *Client) Count(ctx context.Context, q CountQuery) (int, error) {
 	path, err := c.path()
 	if err != nil {

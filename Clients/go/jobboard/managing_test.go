@@ -203,3 +203,17 @@ func TestOneScheduleNameOnSeveralBoardsMakesSeveralSchedules(t *testing.T) {
 		equal(t, string(must(client.WithBoard(board).Schedule(ctx, "nightly")).Job.Details()), `"`+board+`"`)
 	}
 }
+
+func TestACountAsksForNoDetails(t *testing.T) {
+	t.Parallel()
+	var asked effects
+	ctx, client := setUp(t, through(t, func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if strings.HasSuffix(r.URL.Path, "/jobs") {
+			asked.add(r.Header.Get("Prefer"))
+		}
+		node.ServeHTTP(w, r)
+	}))
+	must(echo.Post(ctx, client, "large"))
+	equal(t, must(client.Count(ctx, jobboard.CountQuery{Filter: "name=echo"})), 1)
+	contains(t, asked.String(), "return=minimal")
+}

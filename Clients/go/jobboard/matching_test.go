@@ -24,8 +24,8 @@ func TestARaceHasARequestOfItsOwnAndIsNeverHalved(t *testing.T) {
 		{Name: "r[0]", Race: "r"}, {Name: "r[1]", Race: "r", Board: "b"}, {Name: "r[2]", Race: "r", Board: "b"},
 	}
 	others := []replay.NewStep{{Name: "c", Board: "b"}, {Name: "s"}}
-	expect.Equal(t, replay.Batches(append(others[:2:2], race...)), [][]replay.NewStep{race, others})
-	e := worker.Suspend(&worker.Job{}, race, []string{"r[0]", "r[1]", "r[2]"}, false)
+	expect.Equal(t, replay.Batches(nil, append(others[:2:2], race...)), [][]replay.NewStep{race, others})
+	e := worker.Suspend(&worker.Job{}, replay.Suspension{Steps: race, Awaited: []string{"r[0]", "r[1]", "r[2]"}})
 	expect.Equal(t, e.Next(&wire.Error{Code: wire.QuotaExceeded}, expect.Quiet).Action, "abandon")
 }
 

@@ -2,8 +2,10 @@ package jobboard
 
 import (
 	"encoding/json"
+	"slices"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
 )
@@ -22,7 +24,7 @@ type misfit struct {
 func (r *run) misfitDetails(problem error) (err error) {
 	job := r.job
 	switch {
-	case len(job.Steps) > 0 || job.hasOwnSteps():
+	case job.hasOwnSteps() || slices.ContainsFunc(job.Steps, func(step StepInfo) bool { return !replay.IsMark(step.Name) }):
 		r.flow.locked(func() { err = r.flow.hold(problem.Error()) })
 		return err
 	case job.MaxFailures == 0:

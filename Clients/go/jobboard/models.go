@@ -70,7 +70,7 @@ type JobInfo struct {
 	MaxRun       Milliseconds    `json:"max_run_ms,omitempty"` // A claim that has lasted this long ends as a failure.
 	RunUntil     time.Time       `json:"run_until"`            // When the current claim reaches MaxRun.
 	Progress     json.RawMessage `json:"progress"`             // What its owner has reported last.
-	LastProgress json.RawMessage `json:"last_progress"`        // What an earlier owner reported last.
+	LastProgress json.RawMessage `json:"last_progress"`        // What an earlier owner reported last, as before a suspension.
 	Checkpoint   json.RawMessage `json:"checkpoint"`           // As it is stored; a handler uses LoadCheckpoint.
 
 	Claims        int    `json:"claims"`                 // The number of attempts, with the current one.
@@ -79,6 +79,8 @@ type JobInfo struct {
 	LastFailure   string `json:"last_failure,omitempty"` // Why it last failed, or was trashed.
 	LostClaims    int    `json:"lost_claims"`            // How many of its leases or sessions have expired.
 	MaxLostClaims *int   `json:"max_lost_claims"`        // Its limit of LostClaims: nil for the default, 0 for none.
+	// StepFailures counts the failed attempts of its steps. They set LastFailure too, but don't count towards MaxFailures.
+	StepFailures int `json:"step_failures,omitempty"`
 	// MaxFailuresIsDefault says that the limit leaves out OvercomeFailures.
 	MaxFailuresIsDefault bool `json:"max_failures_is_default,omitempty"`
 	OvercomeFailures     int  `json:"overcome_failures,omitempty"` // The failures before its last new step.
@@ -150,6 +152,7 @@ type StepInfo struct {
 	EndedOn    time.Time       `json:"ended_on"`             // When it was settled.
 	Until      time.Time       `json:"until"`                // When a sleep ends, or a wait times out.
 	Signal     string          `json:"signal,omitempty"`     // The name of the awaited signal.
+	Request    string          `json:"request,omitempty"`    // The id of the request that the wait has taken.
 	Child      *JobLink        `json:"child"`                // The job that it has called.
 	Referenced bool            `json:"referenced,omitempty"` // The value is a large result, which only Client.Steps has.
 
@@ -173,9 +176,10 @@ type Hold struct {
 
 // SignalInfo is a signal in a job's inbox.
 type SignalInfo struct {
-	Name   string          `json:"name"`    // The name that a wait asks for.
-	Value  json.RawMessage `json:"value"`   // What its sender has given.
-	SentOn time.Time       `json:"sent_on"` // When it arrived.
+	Name    string          `json:"name"`              // The name that a wait asks for.
+	Value   json.RawMessage `json:"value"`             // What its sender has given.
+	SentOn  time.Time       `json:"sent_on"`           // When it arrived.
+	Request string          `json:"request,omitempty"` // Its id, if its sender awaits an answer.
 }
 
 // Suspension says what a suspended job waits for.
@@ -197,7 +201,7 @@ type Event struct {
 	Name     string    `json:"name,omitempty"`    // The job's name.
 	Owner    string    `json:"owner,omitempty"`   // The worker whose claim it concerns.
 	Fence    int64     `json:"fence,omitempty"`   // The fence of that claim.
-	Failure  string    `json:"failure,omitempty"` // Why the job failed or was trashed; or the name of a signal.
+	Failure  string    `json:"failure,omitempty"` // Why the job was trashed, or it or a step failed; or a signal's name.
 	Step     string    `json:"step,omitempty"`    // The steps that were recorded, waited for or settled.
 	In       *bool     `json:"in,omitempty"`      // Whether a pause or resume concerns posts.
 	Out      *bool     `json:"out,omitempty"`     // Whether it concerns claims.

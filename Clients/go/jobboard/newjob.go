@@ -1,8 +1,8 @@
 package jobboard
 
 import (
-	"cmp"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -33,7 +33,6 @@ type NewJob struct {
 
 type jobFields struct {
 	Name          string       `json:"name"`
-	UUID          string       `json:"uuid,omitempty"`
 	Priority      Priority     `json:"priority,omitempty"`
 	Book          *Book        `json:"book,omitempty"`
 	Tags          []string     `json:"tags,omitempty"`
@@ -55,11 +54,12 @@ type jobFields struct {
 	AfterGroup    string       `json:"after_group,omitempty"`
 	AfterFailed   FailureRule  `json:"after_failed,omitempty"`
 	OnTrash       *NewJob      `json:"on_trash,omitempty"`
+	UUID          string       `json:"uuid,omitempty"`
 }
 
 // addTo writes the same bytes as encoding/json, without OnTrash. PostOnce needs them to stay the same in every version.
 func (f *jobFields) addTo(o jsontext.Object) jsontext.Object {
-	o = o.AnyString("name", f.Name).String("uuid", f.UUID).String("priority", string(f.Priority))
+	o = o.AnyString("name", f.Name).String("priority", string(f.Priority))
 	if f.Book != nil {
 		o = o.Raw("book", jsontext.Must(f.Book))
 	}
@@ -135,7 +135,10 @@ func (j *NewJob) UnmarshalJSON(data []byte) error {
 // The job gets the UUID and the trace unless it has its own.
 func (j *NewJob) addTo(object jsontext.Object, board, uuid, trace string) (jsontext.Object, error) {
 	f := j.fields
-	f.UUID = cmp.Or(f.UUID, uuid)
+	// The node looks in its archive only for a UUID that is the job's last member.
+	if f.UUID == "" {
+		object = object.String("uuid", uuid)
+	}
 	if !j.hasTrace {
 		f.Traceparent = trace
 	}
@@ -153,7 +156,7 @@ func (j *NewJob) addTo(object jsontext.Object, board, uuid, trace string) (jsont
 		return nil, invalid("the OnTrash job of %q must be on the board %s, not on %s", f.Name, board, j.onTrashBoard)
 	}
 	start := len(object)
-	if object = f.addTo(object); !jsontext.KeepsText(&f, object[start:]) {
+	if object = f.addTo(object); !jsontext.KeepsText(&f, object[start:]) || !utf8.ValidString(f.UUID) {
 		return nil, invalid("the name and options of the job %q must be UTF-8", f.Name)
 	}
 	object = object.Flag(wire.DefaultLimitKey, j.hasDefaultLimit)
@@ -164,7 +167,7 @@ func (j *NewJob) addTo(object jsontext.Object, board, uuid, trace string) (jsont
 		}
 		object = object.Raw("on_trash", data)
 	}
-	return object.Raw("details", j.details), nil
+	return object.Raw("details", j.details).String("uuid", f.UUID), nil
 }
 
 // room is enough for the JSON of most jobs.
@@ -180,6 +183,16 @@ func (j *NewJob) encode(board, trace string) ([]byte, error) {
 
 // encodeValue returns the JSON of a caller's value, or nil for null.
 func encodeValue(value any, what string) (json.RawMessage, error) {
+	data, err := encodeAny(value, what)
+	if lost := jsontext.Emptied(value, data); lost != nil {
+		const text = "a %v in %s would become {}, since it has no exported field; export its fields, or convert it"
+		return nil, invalid(text, lost, what)
+	}
+	return data, err
+}
+
+// encodeAny is encodeValue for a value that may lose its content.
+func encodeAny(value any, what string) (json.RawMessage, error) {
 	if value == nil {
 		return nil, nil
 	}
@@ -197,11 +210,29 @@ func encodeValue(value any, what string) (json.RawMessage, error) {
 	return data, nil
 }
 
+// encodeWithin is encodeValue for a value with a lower limit, which the cluster must not get to refuse.
+func encodeWithin(limit int, value any, what string) (json.RawMessage, error) {
+	data, err := encodeValue(value, what)
+	switch {
+	case len(data) > limit || errors.Is(err, ErrTooLarge):
+		return nil, newError(ErrTooLarge, "%s would take more than its limit of %d KiB", what, limit>>10)
+	case jsontext.IsDeeperThan(data, wire.MaxDepth):
+		return nil, invalid("%s is nested deeper than %d levels", what, wire.MaxDepth)
+	}
+	return data, err
+}
+
 func decodeValue[T any](data []byte, what string) (value T, err error) {
 	if err := jsontext.Decode(data, &value); err != nil {
 		return value, invalid("can't read %s: %w", what, err)
 	}
 	return value, nil
+}
+
+// cutText returns valid UTF-8 of at most that many bytes.
+func cutText(text string, limit int) string {
+	text = strings.ToValidUTF8(text, "\ufffd")
+	return strings.ToValidUTF8(text[:min(len(text), limit)], "")
 }
 
 // checkText refuses what JSON would change.

@@ -14,7 +14,8 @@ const retryOptions = "a backoff, RetryIf or several Attempts"
 // AtMostOnce starts the handler at most once for each job, until that is restored. Any error, [Retry] or time limit trashes
 // the job. So does the loss of its worker, with a failure that starts with "outcome unknown: ".
 //
-// Steps get one attempt, and the handler can't wait, call children or continue.
+// Steps get one attempt, and the handler can't wait, call children or continue. The worker first marks its claim as the job's
+// last, and that request counts towards the [TimeLimit].
 func AtMostOnce() HandlerOption { return HandlerOption{func(h *handler) { h.isAtMostOnce = true }} }
 
 func (h *handler) retries() bool { return h.backoff != nil || h.retryIf != nil || h.attempts > 1 }

@@ -17,7 +17,7 @@ type ConflictRule string
 
 // The rules for [OnConflict].
 const (
-	ConflictSame        ConflictRule = "same"         // Return that job. This is the default.
+	ConflictSame        ConflictRule = "same"         // Return that job. This is the default if it has the same name.
 	ConflictRefuse      ConflictRule = "refuse"       // Fail with ErrDuplicate.
 	ConflictReplace     ConflictRule = "replace"      // Replace that job, if it is still waiting.
 	ConflictExtendDelay ConflictRule = "extend_delay" // Give that job the new delay.
@@ -109,8 +109,9 @@ func MaxRun(d time.Duration) Option {
 	return setLimit("MaxRun", d, func(f *jobFields, ms *int64) { f.MaxRun = ms })
 }
 
-// MaxFailures trashes the job after this many failures; 0 means no limit. Default: 20, which count from the
-// job's last new step.
+// MaxFailures trashes the job after this many failures; 0 means no limit. Default: 20, which count from the job's last new step.
+// Since the default's count can start again, set a limit if a handler must recognise its last attempt, or records a step in every
+// attempt that fails. The worker warns when a job outlives its 20th failure.
 func MaxFailures(count int) Option {
 	return Option{func(j *NewJob) { j.fields.MaxFailures, j.hasDefaultLimit = count, false }}
 }
@@ -119,12 +120,16 @@ func MaxFailures(count int) Option {
 func MaxLostClaims(count int) Option { return set(func(f *jobFields) { f.MaxLostClaims = &count }) }
 
 // Key prevents duplicates, since only one job of a board can hold a key. By default, it holds it until it has ended.
+//
+// Given to [NewTask], it is the same for all the task's jobs. Without [OnConflict], a post then fails with [ErrDuplicate] if the
+// holder has other details, and a job with details can't be a child, a follow-up or in an outbox. The exception is a follow-up
+// that takes over the running job's own key.
 func Key(key string) Option {
 	return Option{func(j *NewJob) { j.fields.Key, j.keyFrom, j.hasComputedKey, j.hasTaskKey = &key, nil, false, false }}
 }
 
-// KeyFrom computes each job's [Key] from its details, whose type must be the task's. For "", the job has no key, and the
-// options for keys are ignored.
+// KeyFrom computes each job's [Key] from its details, whose type must be the task's. For "", the job has no key, and the options
+// for keys are ignored. A post's own Key wins.
 func KeyFrom[D any](key func(details D) string) Option {
 	return Option{func(j *NewJob) { j.fields.Key, j.keyFrom, j.hasTaskKey = nil, key, false }}
 }

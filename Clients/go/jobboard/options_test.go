@@ -97,20 +97,6 @@ func TestOptionsThatCanNeverWorkAreRefusedAtOnce(t *testing.T) {
 	}
 }
 
-func TestATasksConstantKeyIsWarnedOfOnceIfItMergesOtherDetails(t *testing.T) {
-	t.Parallel()
-	var log logBook
-	ctx, client := setUp(t, log.attach)
-	sync := jobboard.NewTask[any, any]("sync", jobboard.Key("k"))
-	must(sync.Post(ctx, client, nil))
-	must(sync.Post(ctx, client, nil))
-	must(sync.Post(ctx, client, "bob", jobboard.Key("k")))
-	equal(t, log.count("KeyFrom"), 0)
-	must(sync.Post(ctx, client, "bob"))
-	must(sync.Post(ctx, client, "cy"))
-	equal(t, log.count("KeyFrom"), 1)
-}
-
 func TestTheBackoffsOfTasksAndStepsGiveExactDelays(t *testing.T) {
 	t.Parallel()
 	clock, client := jobboardtest.NewClock(t)

@@ -22,8 +22,7 @@ func (f *workflow) suspension() *worker.Ending {
 	case len(f.root.awaited) == 0:
 		return nil
 	}
-	s := f.core.Suspend(f.root.awaited)
-	return worker.Suspend(job, s.Steps, s.Awaited, s.NeedsAll)
+	return worker.Suspend(job, f.core.Suspend(f.root.awaited))
 }
 
 // warnOfLeftBranches is for a handler that has returned without a failure.
@@ -36,7 +35,7 @@ func (f *workflow) warnOfLeftBranches() {
 	}
 }
 
-// completed returns the consume, with the signals that it will lose.
+// completed returns the consume, or a hold if the code has passed over a decision.
 func (f *workflow) completed(result json.RawMessage) *worker.Ending {
 	e := worker.Consume(&f.claim.held, result, followUpsOf(f.followUps))
 	f.mu.Lock()
@@ -50,13 +49,10 @@ func (f *workflow) completed(result json.RawMessage) *worker.Ending {
 		f.readSteps()
 		f.mu.Lock()
 	}
-	for _, step := range f.core.Unread() {
-		if step.State == "done" {
-			e.Abandoned = append(e.Abandoned, step.Name)
-		}
+	if f.refused(f.core.CheckResult()) != nil {
+		return f.halted
 	}
-	e.Unread = f.core.InboxSize()
-	return e
+	return e.Returning(f.core.Unread())
 }
 
 // withUnhandled first tells the cluster which steps the handler's error comes from, so that a restore reopens them.

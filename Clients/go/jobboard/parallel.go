@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
@@ -13,10 +14,13 @@ import (
 // steps of the others, and ends while they work. Once all have to wait, the job is suspended until any can go on.
 // Give the steps and calls of each branch their own names.
 //
-// If branches fail or panic, Parallel returns their errors, joined. Otherwise it returns [ErrSuspended] while any has to wait.
-// So after an error, the branches that have to wait are unfinished, and any later run continues them. To act on a failure
-// only once they have finished, keep it in a variable and return nil from its branch. The handler's next step or wait
-// does wait for the steps that are between two attempts.
+// If branches fail or panic, Parallel returns their errors, joined. Otherwise it returns [ErrSuspended] while any has to wait. So
+// after an error, the branches that have to wait are unfinished, and any later run continues them. To act on a failure only once
+// they have finished, keep it in a variable and return nil from its branch. The handler's next step or wait does wait for the
+// steps that are between two attempts.
+//
+// The worker warns of a step that has run for a minute beside a wait. Near the job's [MaxRun], it lets the running steps end, and
+// the job goes on in a new run. That delays a wait by at most half of the remaining time.
 func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) error {
 	s, err := handlerScope(ctx, "Parallel")
 	if err != nil {
@@ -55,8 +59,16 @@ func (s *scope) fork(ctx context.Context, count int) (parent *replay.Branch, sco
 		return nil, nil, err
 	}
 	parent = s.branch()
-	for _, own := range f.core.Fork(parent, count) {
-		scopes = append(scopes, scope{run: s.run, step: s.step, own: own})
+	// The branches that a failed call has left may emit more in a later run, so those of the next call get other paths.
+	prefix := s.path + "/"
+	if s.failedForks > 0 {
+		prefix += strconv.Itoa(s.failedForks) + ":"
+	}
+	for i, own := range f.core.Fork(parent, count) {
+		scopes = append(scopes, scope{
+			run: s.run, step: s.step, own: own, deadline: s.deadline, running: s.running, path: prefix + strconv.Itoa(i),
+			hasOutwaited: s.hasOutwaited,
+		})
 	}
 	return parent, scopes, nil
 }
@@ -71,6 +83,7 @@ func (s *scope) join(scopes []scope, errs []error) error {
 	for i := range scopes {
 		awaited = append(awaited, scopes[i].awaited...)
 		backoffs = append(backoffs, scopes[i].backoffs...)
+		s.hasOutwaited = s.hasOutwaited || scopes[i].hasOutwaited
 		continues = continues || errors.Is(errs[i], errContinued)
 		if len(scopes[i].awaited) > 0 || errors.Is(errs[i], errContinued) {
 			errs[i] = nil
@@ -81,6 +94,7 @@ func (s *scope) join(scopes []scope, errs []error) error {
 	case f.halted != nil && s.step == "":
 		return ErrSuspended
 	case err != nil:
+		s.failedForks++
 		s.backoffs = append(s.backoffs, leftBackoffs(awaited)...)
 		f.hasLeftBranches = f.hasLeftBranches || len(awaited) > 0
 		if continues {

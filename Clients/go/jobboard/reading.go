@@ -29,6 +29,9 @@ func (c *cluster) get(ctx context.Context, path string, parameters query, wait t
 	}
 	r := &transport.Request{Method: http.MethodGet, Path: path, Wait: wait, Answer: answer}
 	r.MayLackRoute = strings.HasSuffix(path, "/steps")
+	r.NeedsFormat7 = strings.HasSuffix(path, "/output") || strings.HasSuffix(path, "/answer")
+	// Items without fields are only counted.
+	_, r.IsBrief = answer.(*page[struct{}])
 	if len(values) > 0 {
 		r.Path += "?" + values.Encode()
 	}

@@ -18,9 +18,9 @@ func TestChildrenAreRecognisedInAnotherOrder(t *testing.T) {
 		if job.CalledBy != nil {
 			return job.Details, nil
 		}
-		files := []string{"a", "b", "b", "c", "old"}
+		files := []string{"a", "b", "b", "c"}
 		if runs.Add(1) > 1 {
-			files = []string{"new", "c", "b", "a", "b"}
+			files = []string{"c", "b", "a", "b"}
 		}
 		var jobs []jobboard.NewJob
 		for _, file := range files {
@@ -28,8 +28,7 @@ func TestChildrenAreRecognisedInAnotherOrder(t *testing.T) {
 		}
 		return jobboard.CallAll[any](ctx, "resize", jobs)
 	})
-	equal(t, must(it.run(t, nil).Result(it.ctx)), []any{"old", "c", "b", "a", "b"})
-	equal(t, it.log.count("matches no recorded child"), 1)
+	equal(t, must(it.run(t, nil).Result(it.ctx)), []any{"c", "b", "a", "b"})
 }
 
 func TestEveryRunGetsTheSameErrorOfChildrenAndOfAStep(t *testing.T) {

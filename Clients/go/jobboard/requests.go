@@ -1,6 +1,7 @@
 package jobboard
 
 import (
+	"context"
 	"net/http"
 	"sync"
 	"time"
@@ -97,6 +98,12 @@ func (l *workerLoop) report(asked *worker.ReportRequest) {
 		all := make([]transport.Operation, len(asked.Endings)+1)
 		ops := make([]*transport.Operation, 0, len(all))
 		for i, e := range asked.Endings {
+			if e.StoresOutcome {
+				// The next claim only delivers that, and would make the output void.
+				ctx, cancel := context.WithTimeout(l.io, l.cluster.Timeout)
+				e.Work.Run.(*run).output.Load().finalize(ctx)
+				cancel()
+			}
 			all[i] = transport.Operation{Body: e.Body, HandlesOverload: e.Children() > 0}
 			ops = append(ops, &all[i])
 		}

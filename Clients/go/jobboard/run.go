@@ -66,6 +66,12 @@ func (r *run) execute() {
 		cause := context.Cause(r.ctx)
 		r.flow.leaveWaits(err)
 		r.flow.awaitSteps()
+		if err == nil {
+			r.flow.locked(func() { err = r.flow.unawaited })
+			if err != nil && context.Cause(r.ctx) == ErrWorkerStopped {
+				cause = ErrWorkerStopped
+			}
+		}
 		release()
 		r.keepResult(err, cause)
 		// The error's methods and the predicate are users' code too.
@@ -118,6 +124,7 @@ func (r *run) keepResult(err, cause error) {
 
 // finish takes nil if the claim is lost.
 func (r *run) finish(e *worker.Ending) {
+	r.output.Load().flush()
 	r.cancel(nil)
 	r.flow.leave(func() { r.flow.isRunning = false })
 	r.loop.finished <- worker.FinishedRun{Work: &r.work, Ending: e}

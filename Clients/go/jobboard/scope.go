@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/handling"
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 	"jobboard.example/jobboard.git/Clients/go/internal/transport"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
@@ -22,7 +23,25 @@ type scope struct {
 	// backoffs has those of the steps that a failed Parallel has left between two attempts.
 	backoffs []*replay.Wait
 	own      replay.Branch
+	// deadline is set inside a step.
+	deadline *deadline
+	// running is too, and is shared by the branches inside that step.
+	running *runningStep
+	// path has the indexes that lead to a branch of Parallel, to count its output. failedForks counts its failed calls of that.
+	path        string
+	failedForks int
+	// hasOutwaited is set once a wait has lasted beyond the deadline of its context.
+	hasOutwaited bool
 }
+
+// runningStep is one call of a step's function.
+type runningStep struct {
+	outer    *runningStep
+	hasEnded bool
+}
+
+// isOver reports whether this call or one around it has ended. It is false for nil.
+func (r *runningStep) isOver() bool { return r != nil && (r.hasEnded || r.outer.isOver()) }
 
 type scopeKey = handling.Key
 
@@ -53,6 +72,9 @@ func (s *scope) admit(ctx context.Context) (err error) {
 		// Those steps may still succeed, so the handler can't make up for the failure yet.
 		s.awaited, s.backoffs = s.backoffs, nil
 		err = ErrSuspended
+	case s.hasOutwaited && ctx.Err() == context.DeadlineExceeded:
+		// Had the job been suspended for that wait, a new run would have made a new context.
+		err = f.abandon()
 	case ctx.Err() != nil:
 		err = wire.Interruption(ctx).Public()
 	case s.run.ctx.Err() != nil:
@@ -66,6 +88,21 @@ func (s *scope) admit(ctx context.Context) (err error) {
 		f.core.LastSeen = time.Now()
 	}
 	return err
+}
+
+// isSuspending reports whether the scope's code may have taken ErrSuspended for an outcome.
+func (s *scope) isSuspending() bool {
+	f := &s.run.flow
+	return f.hasHaltedInStep || (s.step == "" && (f.halted != nil || f.continuation != nil || len(s.awaited) > 0))
+}
+
+func (s *scope) isReplaying() bool {
+	f := &s.run.flow
+	if job := s.run.job; s.step != "" || (len(job.Steps) == 0 && jsontext.IsNull(job.Checkpoint)) {
+		return false
+	}
+	f.makeCore()
+	return f.core.IsReplaying(&f.root.own)
 }
 
 // branch returns the scope's, for a request.

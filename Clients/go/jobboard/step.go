@@ -54,14 +54,17 @@ func Keep(err error) error {
 	return keptError{err}
 }
 
-// Step calls the function and stores its result with the handler's job. A later run gets that result without the call.
-// Either way, the result is what its JSON decodes to. The function can run twice if the worker dies before that is stored.
+// Step calls the function and stores its result with the handler's job. A later run gets that result without the call. Either
+// way, the result is what its JSON decodes to. The function can run twice if the worker dies before that is stored. A result that
+// JSON can't hold trashes the job, and the failure names the command that repeats the step.
 //
-// A function that fails or panics is tried again by the task's options, and Step returns [ErrSuspended] meanwhile. Its last
-// error is stored, and every run gets it as a [*StepError]. [Reject] makes an error the last.
+// A function that fails or panics is tried again by the task's options, and Step returns [ErrSuspended] meanwhile. Its last error
+// is stored, and every run gets it as a [*StepError]. [Reject] makes an error the last, and [RetryAfter] sets the next pause.
+//
+// Cancelling the job ends the function's context. Send a payment with [context.WithoutCancel], so that it is still recorded.
 //
 // A name may be used only once in a run. Steps may run concurrently. Once the handler has returned, those that are still
-// running get a minute.
+// running get a minute. If one of them fails or needs longer, the job fails, unless the handler has ended that step's context.
 func Step[T any](ctx context.Context, name string, function func(ctx context.Context) (T, error)) (result T, err error) {
 	return StepWith(ctx, name, function)
 }
@@ -69,7 +72,10 @@ func Step[T any](ctx context.Context, name string, function func(ctx context.Con
 // StepWith is [Step] with its own [Attempts], backoff, [TimeLimit] or [RetryIf].
 //
 // At its time limit, the function's context ends. An error is then a failed attempt, and a result still counts. If it has not
-// returned a minute later, the job is held. A step inside another has no attempts: its error goes to the outer function.
+// returned a minute later, its attempt fails with the type "Timeout" and an unknown outcome, and the job goes on in a new run.
+// Such a function frees its slot, unless [WorkerConfig.Concurrency] of them are stuck already.
+//
+// A step inside another has no attempts: its error goes to the outer function.
 func StepWith[T any](
 	ctx context.Context, name string, function func(ctx context.Context) (T, error), options ...HandlerOption,
 ) (result T, err error) {
@@ -123,6 +129,9 @@ type stepOutcome struct {
 	kind  string
 	value any
 	took  time.Duration
+	// answers is the id of the request that the value answers or refuses, if any.
+	answers string
+	refuses bool
 }
 
 // beginStep returns the step if it is recorded. Otherwise it counts it as open, and returns the scope for its function.
@@ -159,7 +168,14 @@ func (s *scope) beginStep(ctx context.Context, name string) (step replay.Step, i
 		f.core.SkipStep(b, name)
 		return step, nil, f.abandon()
 	default:
-		inner = &scope{run: s.run, step: name, own: f.core.RunStep(b, name, time.Now())}
+		inner = &scope{run: s.run, step: name, deadline: s.deadline, own: f.core.RunStep(b, name, time.Now())}
+		inner.running = &runningStep{outer: s.running}
+		if f.stepContexts == nil {
+			f.stepContexts = map[string]context.Context{}
+		}
+		if s.step == "" {
+			f.stepContexts[name] = ctx
+		}
 	}
 	f.review()
 	return step, inner, nil
@@ -174,13 +190,18 @@ func (s *scope) runStep(ctx context.Context, name string, work func(context.Cont
 	f := &r.flow
 	defer f.leave(func() {
 		f.core.EndStep(name, time.Now())
+		delete(f.stepContexts, name)
 		if !f.core.HasOpenSteps() && f.stepsEnded != nil {
 			close(f.stepsEnded)
 		}
 		f.afterWork()
 	})
+	if err := f.mark(ctx, func() []replay.NewStep { return f.core.MarksBeforeStep(name) }); err != nil {
+		return step, err
+	}
 	outcome, err := work(context.WithValue(ctx, scopeKey{}, inner))
 	if err != nil {
+		s.voidInner(name)
 		return step, err
 	}
 	if cause := context.Cause(ctx); cause == ErrTimeLimit || cause == ErrWorkerStopped {
@@ -189,7 +210,8 @@ func (s *scope) runStep(ctx context.Context, name string, work func(context.Cont
 	}
 	// The work is done, so the end of a context must not keep it from being recorded.
 	recording := context.WithoutCancel(ctx)
-	value, err := encodeValue(outcome.value, "it")
+	// A step may return what a call has returned, and never read that. Its first run shows what JSON keeps of it.
+	value, err := encodeAny(outcome.value, "it")
 	if err == nil {
 		step, err = f.record(recording, name, outcome, value)
 	}
@@ -207,8 +229,34 @@ func (s *scope) runStep(ctx context.Context, name string, work func(context.Cont
 	return step, err
 }
 
+// mark records the marks that are due before new work. It calls due with the lock.
+func (f *workflow) mark(ctx context.Context, due func() []replay.NewStep) error {
+	var marks []replay.NewStep
+	f.locked(func() { marks = due() })
+	if len(marks) == 0 {
+		return nil
+	}
+	for _, batch := range replay.Batches(marks, nil) {
+		body := worker.WithSteps(f.claim.about("record"), &f.claim.held, batch)
+		// A signal may have taken their room.
+		if err := f.claim.record(context.WithoutCancel(ctx), body); err == nil {
+			f.locked(func() { f.core.Marked(batch...) })
+		} else if !errors.Is(err, ErrTooLarge) {
+			return f.unrecorded(err)
+		}
+	}
+	return nil
+}
+
 func (f *workflow) record(ctx context.Context, name string, outcome stepOutcome, value []byte) (step replay.Step, err error) {
 	result := replay.Result(name, outcome.kind, value).Timed(outcome.took)
+	if outcome.kind == "value" && outcome.answers != "" {
+		result = result.Answering(outcome.answers, outcome.refuses)
+	}
+	if outcome.kind == "error" {
+		// The step has run, so its error is recorded even without the mark.
+		_ = f.mark(ctx, func() []replay.NewStep { return f.core.MarksBeforeError(name) })
+	}
 	if err = f.claim.recordResult(ctx, result); err == nil {
 		f.locked(func() { step = f.core.Recorded(result, value) })
 	}
@@ -252,8 +300,25 @@ func (f *workflow) awaitSteps() {
 	if endWithin(grace - moment) {
 		return
 	}
+	f.locked(func() {
+		for _, name := range f.core.OpenSteps() {
+			f.noteCutOff(name)
+		}
+	})
 	f.claim.cancel(errLeftRunning)
 	if !endWithin(moment) {
-		warn("a job goes on without steps that ignore the end of their context; another run repeats them")
+		warn("a run ends without steps that ignore the end of their context; if the job runs again, it repeats them")
+	}
+}
+
+// noteCutOff takes an open step that the worker ends. Its job isn't complete, unless the handler had ended the step's context.
+func (f *workflow) noteCutOff(name string) {
+	ctx := f.stepContexts[name]
+	if ctx == nil || !f.hasReturned || f.unawaited != nil {
+		return
+	}
+	if cause := context.Cause(ctx); cause == nil || cause == context.Cause(f.claim.ctx) {
+		const text = "the step %q has not ended in time after its handler returned; wait for it, or cancel its context"
+		f.unawaited = fmt.Errorf(text, name)
 	}
 }

@@ -3,19 +3,21 @@ package jobboard
 import (
 	"cmp"
 	"context"
+	"iter"
 	"slices"
 )
 
 const defaultMaxFailures = 20
 
-// Task is a kind of job: a name, the type D of its details and the type R of its result. Both travel as JSON.
-// Programs that post and programs that work can share the declaration.
+// Task is a kind of job: a name, the type D of its details and the type R of its result. Both travel as JSON. Programs that post
+// and programs that work can share the declaration. For a Python task, D is one object with its arguments.
 type Task[D, R any] struct {
 	name    string
 	options []Option
 }
 
-// NewTask declares a task. The options are the defaults for its jobs. It panics if [KeyFrom] is for another type than D.
+// NewTask declares a task. The options are the defaults for the jobs that it makes, so a job that another program posts doesn't
+// get them. It panics if [KeyFrom] is for another type than D.
 func NewTask[D, R any](name string, options ...Option) Task[D, R] {
 	t := Task[D, R]{name, slices.Clone(options)}
 	if _, err := t.keyFunction(NewJob{}.With(options...).keyFrom); err != nil {
@@ -71,6 +73,17 @@ func (t Task[D, R]) Post(ctx context.Context, client *Client, details D, options
 	return JobHandle[R]{posted[0], client}, nil
 }
 
+// PostWithSignal sends a signal to the job of the task that holds the key, or to a new one; see [Client.PostWithSignal].
+func (t Task[D, R]) PostWithSignal(
+	ctx context.Context, client *Client, details D, name string, value any, options ...Option,
+) (JobHandle[R], error) {
+	posted, err := client.PostWithSignal(ctx, t.Job(details, options...), name, value)
+	if err != nil {
+		return JobHandle[R]{}, err
+	}
+	return JobHandle[R]{posted, client}, nil
+}
+
 // Lookup returns a handle for a job of the task that was posted earlier. It sends no request.
 func (t Task[D, R]) Lookup(client *Client, uuid string) JobHandle[R] {
 	return JobHandle[R]{Posted{UUID: uuid, Board: t.board(client)}, client}
@@ -85,7 +98,8 @@ func (t Task[D, R]) Call(ctx context.Context, step string, details D, options ..
 	return Call[R](ctx, step, t.Job(details, options...))
 }
 
-// Job is a claimed job with its decoded details.
+// Job is a claimed job with its decoded details. Each run decodes them again, so make ids and times before the post or in a step,
+// not in UnmarshalJSON.
 type Job[D any] struct {
 	*JobInfo
 	Details D // What the job was posted with.
@@ -95,8 +109,9 @@ type Job[D any] struct {
 // an option contradicts [AtMostOnce].
 //
 // The handler's context ends when it should stop, and [context.Cause] then says why: [ErrClaimLost], [ErrTimeLimit] or
-// [ErrWorkerStopped]. What it returns after that is ignored. Otherwise an error or a panic fails the job, which runs again
-// after a backoff; see also [Retry] and [Reject].
+// [ErrWorkerStopped]. What it returns after that is ignored. Otherwise an error or a panic fails the job, which runs again after
+// a backoff; see also [Retry], [RetryAfter] and [Reject], which may be wrapped. A mistake that would only recur, such as a step's
+// name that is used twice, trashes the job if the handler returns its error.
 func (t Task[D, R]) Handle(worker *Worker, handler func(ctx context.Context, job *Job[D]) (R, error), options ...HandlerOption) {
 	worker.register(t.name, t.board(worker.client), options, func(ctx context.Context, run *run) (any, error) {
 		details, err := decodeValue[D](run.job.RawDetails, "the details")
@@ -110,17 +125,30 @@ func (t Task[D, R]) Handle(worker *Worker, handler func(ctx context.Context, job
 	})
 }
 
-// JobHandle is a posted job whose result has the type R.
+// JobHandle is a posted job whose result has the type R. A step can return it.
 type JobHandle[R any] struct {
 	Posted
 	client *Client
 }
 
-func (h JobHandle[R]) onBoard() *Client { return h.client.WithBoard(h.Board) }
+// onBoard lets a handle that was read from JSON, as a step's result is, use the client of the handler's worker.
+func (h JobHandle[R]) onBoard(ctx context.Context) (*Client, error) {
+	if h.client != nil {
+		return h.client.WithBoard(h.Board), nil
+	}
+	if s := scopeOf(ctx); s != nil {
+		return s.run.loop.worker.client.WithBoard(h.Board), nil
+	}
+	return nil, invalid("a handle that was read from JSON needs the context of a handler; elsewhere, use Task.Lookup")
+}
 
 // Result waits until the job has ended or ctx has; see [Client.Result].
 func (h JobHandle[R]) Result(ctx context.Context) (result R, err error) {
-	data, err := h.onBoard().Result(ctx, h.UUID)
+	client, err := h.onBoard(ctx)
+	if err != nil {
+		return result, err
+	}
+	data, err := client.Result(ctx, h.UUID)
 	if err != nil {
 		return result, err
 	}
@@ -128,12 +156,59 @@ func (h JobHandle[R]) Result(ctx context.Context) (result R, err error) {
 }
 
 // Job reads the job's current state.
-func (h JobHandle[R]) Job(ctx context.Context) (*JobInfo, error) { return h.onBoard().Job(ctx, h.UUID) }
+func (h JobHandle[R]) Job(ctx context.Context) (*JobInfo, error) {
+	client, err := h.onBoard(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return client.Job(ctx, h.UUID)
+}
 
 // Cancel moves the job to the trash; see [Client.Cancel].
-func (h JobHandle[R]) Cancel(ctx context.Context) error { return h.onBoard().Cancel(ctx, h.UUID) }
+func (h JobHandle[R]) Cancel(ctx context.Context) error {
+	client, err := h.onBoard(ctx)
+	if err != nil {
+		return err
+	}
+	return client.Cancel(ctx, h.UUID)
+}
 
 // Signal sends the job a signal; see [Client.Signal].
 func (h JobHandle[R]) Signal(ctx context.Context, name string, value any) error {
-	return h.onBoard().Signal(ctx, h.UUID, name, value)
+	client, err := h.onBoard(ctx)
+	if err != nil {
+		return err
+	}
+	return client.Signal(ctx, h.UUID, name, value)
+}
+
+// Ask sends the job a request, and waits for its answer; see [Client.Ask].
+func (h JobHandle[R]) Ask(ctx context.Context, name string, value, answer any, options ...SendOption) error {
+	client, err := h.onBoard(ctx)
+	if err != nil {
+		return err
+	}
+	return client.Ask(ctx, h.UUID, name, value, answer, options...)
+}
+
+// Follow yields the job's output until the job has ended; see [Client.Follow].
+func (h JobHandle[R]) Follow(ctx context.Context, topic string, after int64) iter.Seq2[Entry, error] {
+	client, err := h.onBoard(ctx)
+	if err != nil {
+		return failing[Entry](err)
+	}
+	return client.Follow(ctx, h.UUID, topic, after)
+}
+
+// Logs yields the job's log; see [Client.Logs].
+func (h JobHandle[R]) Logs(ctx context.Context, follow bool) iter.Seq2[LogLine, error] {
+	client, err := h.onBoard(ctx)
+	if err != nil {
+		return failing[LogLine](err)
+	}
+	return client.Logs(ctx, h.UUID, follow)
+}
+
+func failing[T any](err error) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) { yield(*new(T), err) }
 }

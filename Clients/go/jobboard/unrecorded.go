@@ -22,7 +22,7 @@ func (c *claim) markEarly() error {
 	return c.perform(c.ctx, c.about("record").Array("steps", c.held.WithMark()))
 }
 
-// admitNew holds such a job if the check still refuses a new step or wait once the other branches have had their time.
+// admitNew holds the job if the check still refuses new work once the other branches have had their time.
 // The caller holds the lock.
 func (s *scope) admitNew(ctx context.Context, check func() error) error {
 	if check() == nil {

@@ -50,10 +50,11 @@ func SleepUntil(ctx context.Context, name string, t time.Time) error {
 	return err
 }
 
-// WaitOption changes what [WaitFor] waits for.
+// WaitOption changes what [WaitFor] or [NextRequest] waits for.
 type WaitOption struct{ apply func(*replay.NewStep) }
 
-// WaitTimeout limits how long the job waits.
+// WaitTimeout limits how long the job waits. The deadline of a context doesn't, since the job may be suspended. Cancelling the
+// context does abandon the wait.
 func WaitTimeout(d time.Duration) WaitOption {
 	return WaitOption{func(step *replay.NewStep) { step.Deadline = replay.After(d) }}
 }
@@ -68,10 +69,20 @@ func SignalName(name string) WaitOption {
 	return WaitOption{func(step *replay.NewStep) { step.Signal = name }}
 }
 
-// WaitFor returns the value of the oldest signal with this name that the handler's job has not yet received, and
-// [ErrSuspended] until there is one. After a timeout, this run and all later ones get [ErrWaitTimeout].
-// A value that doesn't fit T is received too, and gives [ErrSignalType].
+// WaitFor returns the value of the oldest signal with this name that the handler's job has not yet received, and [ErrSuspended]
+// until there is one. After a timeout, this run and all later ones get [ErrWaitTimeout]. A value that doesn't fit T is received
+// too, and gives [ErrSignalType]. If a deployment has changed T since the job received the value, returning that error holds the
+// job.
 func WaitFor[T any](ctx context.Context, name string, options ...WaitOption) (value T, err error) {
+	step, err := awaitSignal(ctx, name, options)
+	if err == nil {
+		err = scopeOf(ctx).run.flow.readValue(step, &value)
+	}
+	return value, err
+}
+
+// awaitSignal returns the step of a wait that has taken a signal.
+func awaitSignal(ctx context.Context, name string, options []WaitOption) (replay.Step, error) {
 	wanted := replay.NewStep{Name: name, Kind: "signal", Signal: name}
 	for _, option := range options {
 		if option.apply != nil {
@@ -79,12 +90,8 @@ func WaitFor[T any](ctx context.Context, name string, options ...WaitOption) (va
 		}
 	}
 	step, err := awaitOne(ctx, wanted)
-	if err != nil {
-		return value, err
-	}
 	if step.Failure() == replay.TimedOut {
-		return value, scopeOf(ctx).run.flow.errors.ofSteps(fmt.Errorf("%w: %s", ErrWaitTimeout, wanted.Signal), step.Name)
+		err = scopeOf(ctx).run.flow.errors.ofSteps(fmt.Errorf("%w: %s", ErrWaitTimeout, wanted.Signal), step.Name)
 	}
-	err = scopeOf(ctx).run.flow.readValue(step, &value)
-	return value, err
+	return step, err
 }

@@ -69,6 +69,8 @@ func (f *workflow) recordEarly() {
 	for _, batch := range batches {
 		if f.claim.recordWaits(batch) {
 			f.locked(func() { f.core.RecordedEarly(batch, time.Now()) })
+		} else if replay.IsMark(batch[0].Name) {
+			return
 		}
 	}
 }

@@ -34,6 +34,12 @@ type WorkerConfig struct {
 	Grace time.Duration
 	// Middleware wraps every run of a handler. The first is the outermost.
 	Middleware []Middleware
+	// ObserveAttempt is called before each attempt of a step, and never for a step that is replayed. The step's function gets
+	// the context that it returns, which must come from the given one. Start a span here, and end it in the returned function.
+	//
+	// That function is called once: with nil, the original error, a [*PanicError], or an error that matches [ErrTimeLimit] if the
+	// attempt is given up. As in a [Middleware], [ErrSuspended] is no failure.
+	ObserveAttempt func(ctx context.Context, attempt StepAttempt) (context.Context, func(error))
 	// Strict has no effect.
 	Strict bool
 }

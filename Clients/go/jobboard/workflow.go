@@ -2,7 +2,9 @@ package jobboard
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
+	"errors"
 	"sync"
 	"time"
 
@@ -35,6 +37,8 @@ type workflow struct {
 	// continuation has the details with which the job starts again.
 	continuation *json.RawMessage
 	hasReturned  bool
+	// requests counts those that the handler has got, by name.
+	requests map[string]int
 	// hasAsked is set by the first step or wait, and hasPosted by a post or signal before that.
 	hasAsked, hasPosted bool
 	// halted is the ending of a run that is being unwound.
@@ -48,6 +52,10 @@ type workflow struct {
 	hasLateRequest, awaitsGoroutines bool
 	// hasLeftBranches is set once Parallel has returned a failure while another of its branches had to wait.
 	hasLeftBranches bool
+	// unawaited is the first failure of a step that the handler has left running.
+	unawaited error
+	// stepContexts has the callers' contexts of the open steps that aren't inside another.
+	stepContexts map[string]context.Context
 	// stepsEnded, if set, is closed when no step is open any more.
 	stepsEnded chan struct{}
 	// isRunning is set until the handler's ending is known, and isUnreported if the cluster has not taken that ending.
@@ -79,7 +87,7 @@ func (f *workflow) makeCore() {
 	claimed := replay.Claim{Steps: stepsToReplay(job.Steps), Kept: keptSteps(job.Checkpoint)}
 	claimed.HasUnrecordedErrors = f.claim.hasUnrecordedErrors
 	for _, signal := range job.Signals {
-		claimed.Signals = append(claimed.Signals, replay.Signal{Name: signal.Name, Value: signal.Value})
+		claimed.Signals = append(claimed.Signals, replay.Signal{Name: signal.Name, Request: signal.Request, Value: signal.Value})
 	}
 	f.core = replay.New(claimed)
 	if claimed.HasUnrecordedErrors {
@@ -102,7 +110,7 @@ func stepsToReplay(all []StepInfo) []replay.Step {
 			Name: s.Name, Kind: s.Kind, State: s.State, Signal: s.Signal, Value: s.Value,
 			StartedOn: s.StartedOn, EndedOn: s.EndedOn, Until: s.Until, ChildUUID: child.UUID, ChildBoard: child.Board,
 			IsReferenced: s.Referenced, Order: s.Order, Race: s.Race, Digest: s.Digest, AttemptOf: s.AttemptOf,
-			IsHandled: s.Handled,
+			IsHandled: s.Handled, IsTimed: s.Duration > 1, Request: s.Request,
 		}
 	}
 	return steps
@@ -112,6 +120,9 @@ func stepsToReplay(all []StepInfo) []replay.Step {
 func (f *workflow) refused(err error) error {
 	refusal, isRefusal := err.(*replay.Refusal)
 	switch {
+	case f.claim.hasUnrecordedErrors && errors.As(err, &mistake{}):
+		// Code that ignores this error may once have gone on without it.
+		return f.hold(err.Error())
 	case !isRefusal:
 		return final(err)
 	case f.core.Holds(refusal):

@@ -204,12 +204,15 @@ func checkWord(what, text string, words ...string) string {
 // word returns the usual spelling of a name such as "Extend-Delay".
 func word(text string) string { return wordGaps.Replace(strings.ToLower(strings.TrimSpace(text))) }
 
-func isUUID(text string) bool {
+func isUUID(text string) bool { return plainUUID.MatchString(bareUUID(text)) }
+
+// bareUUID removes what other programs write around a UUID.
+func bareUUID(text string) string {
 	text = strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "urn:uuid:")
 	if strings.HasPrefix(text, "{") && strings.HasSuffix(text, "}") {
 		text = text[1 : len(text)-1]
 	}
-	return plainUUID.MatchString(text)
+	return text
 }
 
 // parseTime returns the zero time for one that the cluster doesn't take.

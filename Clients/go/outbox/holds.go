@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
@@ -10,9 +11,8 @@ import (
 // A row that stays rests for this long before Relay tries it again.
 const restTime = 30 * time.Second
 
-// scope is a group of a board, or a key under which a late row would replace newer details. Ids need none, since the cluster
-// itself refuses an After that it doesn't know.
-type scope struct{ board, group, key string }
+// scope is what rows depend on: a job's id, a group of a board, or a key under which a late row would replace newer details.
+type scope struct{ id, board, group, key string }
 
 // kind is the jobs of one name on a board, which a pause treats alike.
 type kind struct{ board, name string }
@@ -76,7 +76,7 @@ func (h holds) kindOf(e entry) kind { return kind{cmp.Or(e.form.Board, h.board),
 
 // blocker returns a resting row that this one depends on.
 func (h holds) blocker(e entry) (rest, bool) {
-	for _, s := range h.scopes(e, e.form.AfterGroup, true) {
+	for _, s := range h.scopes(e, e.form.After, e.form.AfterGroup, true) {
 		if blocker, isBlocked := h.blocked[s]; isBlocked {
 			return blocker, true
 		}
@@ -92,11 +92,16 @@ func (h holds) hold(e entry) string {
 }
 
 func (h holds) keep(e entry, until time.Time, mayPass bool) {
-	h.resting[e.id] = rest{e.id, until, h.scopes(e, e.form.Group, mayPass)}
+	h.resting[e.id] = rest{e.id, until, h.scopes(e, []string{e.form.UUID}, e.form.Group, mayPass)}
 	h.skip(e.id)
 }
 
-func (h holds) scopes(e entry, group string, withKey bool) (scopes []scope) {
+func (h holds) scopes(e entry, ids []string, group string, withKey bool) (scopes []scope) {
+	for _, id := range ids {
+		if isUUID(id) {
+			scopes = append(scopes, scope{id: strings.ReplaceAll(bareUUID(id), "-", "")})
+		}
+	}
 	board := cmp.Or(e.form.Board, h.board)
 	if group != "" {
 		scopes = append(scopes, scope{board: board, group: group})

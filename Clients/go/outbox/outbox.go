@@ -1,7 +1,9 @@
 // Package outbox posts jobs inside a database transaction, so that a job exists if and only if the transaction commits.
 //
 // [Outbox.Post] writes the job to a table, and [Outbox.Relay] moves it from there to the cluster. The table is the one of the
-// Python library's recipe. Options of jobs go into a second table, so programs that know only the first keep working.
+// Python library's recipe. Options of jobs go into a second table, so programs that know only the first keep working. Python's
+// relay ignores that table, and takes the options from its tasks. Go's relay posts rows in the order of their ids, which are
+// random in Python's recipe.
 package outbox
 
 import (
@@ -91,7 +93,8 @@ func (o Outbox) hasTables(ctx context.Context, db Execer) bool {
 	return err == nil
 }
 
-// CreateTables creates the two tables, unless they exist.
+// CreateTables creates the two tables, unless they exist. If both do, it needs no right to create tables, provided that on
+// PostgreSQL you call it outside a transaction.
 func (o Outbox) CreateTables(ctx context.Context, db Execer) error {
 	if err := o.check(); err != nil {
 		return err
@@ -124,8 +127,9 @@ func (o Outbox) CreateTables(ctx context.Context, db Execer) error {
 // cluster would refuse a job for its form, Post writes none, and fails with [jobboard.ErrInvalidArgument] or
 // [jobboard.ErrTooLarge].
 //
-// A job keeps all its options. Durations such as [jobboard.Delay] count from when the relay posts it, and it is in a trace
-// only if it has the option [jobboard.Traceparent]. To know its id beforehand, give it a [jobboard.UUID].
+// A job keeps all its options. Durations such as [jobboard.Delay] count from when the relay posts it, and it is in a trace only
+// if it has the option [jobboard.Traceparent]. To know its id beforehand, give it a [jobboard.UUID]. A job without
+// [jobboard.Board] goes to the board of the relay's client.
 func (o Outbox) Post(ctx context.Context, tx Execer, jobs ...jobboard.NewJob) error {
 	if err := o.check(); err != nil {
 		return err
@@ -139,7 +143,7 @@ func (o Outbox) Post(ctx context.Context, tx Execer, jobs ...jobboard.NewJob) er
 		if rows[i], err = newRow(job); err != nil {
 			return err
 		}
-		if err := rows[i].check(time.Now()); err != nil {
+		if err := cmp.Or(rows[i].check(time.Now()), handling.CheckDeferred(job)); err != nil {
 			return err
 		}
 	}

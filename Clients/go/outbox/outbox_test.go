@@ -98,3 +98,12 @@ func TestIdsSortInTheirOrder(t *testing.T) {
 		t.Error(ids[:3])
 	}
 }
+
+func TestAJobThatAConstantKeyCouldMergeIsRefused(t *testing.T) {
+	var got statements
+	export := jobboard.NewTask[int, any]("export", jobboard.Key("k"))
+	err := Outbox{Dialect: SQLite}.Post(context.Background(), &got, mail.Job(1), export.Job(7))
+	if !errors.Is(err, jobboard.ErrInvalidArgument) || len(got) > 0 {
+		t.Errorf("%v\n%s", err, strings.Join(got, "\n"))
+	}
+}

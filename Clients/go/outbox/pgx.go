@@ -10,7 +10,9 @@ import (
 //
 //	err := box.Post(ctx, outbox.Pgx(tx), job)
 //
-// For the relay's [*sql.DB], use pgx's package stdlib.
+// For the relay's [*sql.DB], use pgx's package stdlib:
+//
+//	db := stdlib.OpenDB(*pool.Config().ConnConfig)
 func Pgx[Tag any](tx interface {
 	Exec(ctx context.Context, query string, arguments ...any) (Tag, error)
 }) Execer {

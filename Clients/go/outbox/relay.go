@@ -11,12 +11,19 @@ import (
 	"jobboard.example/jobboard.git/Clients/go/jobboard"
 )
 
-// Flush posts the jobs that are in the outbox, deletes their rows, and returns how many it has deleted. The jobs of a
-// transaction are posted in their order.
+// Flush posts the jobs that are in the outbox, deletes their rows, and returns how many it has deleted. The jobs of a transaction
+// are posted in their order. Those of different processes are ordered by their clocks, so write a job with [jobboard.AfterGroup]
+// in the same transaction as its parts.
 //
-// If it crashes before the delete, or several run at once, no second job is posted within [Outbox.KeyFor]. A duplicate under
-// [jobboard.ConflictRefuse] is dropped and logged. Any other row that the cluster refuses stays in the table, and holds up
-// only the rows that depend on it; the error then names it.
+// If it crashes before the delete, or several run at once, no second job is posted within [Outbox.KeyFor]. For that, each job
+// gets the key "outbox:ID". One with its own key or id is posted alone with an idempotency key instead, which is slower.
+//
+// A duplicate under [jobboard.ConflictRefuse] is dropped and logged. Any other row that the cluster refuses stays in the table,
+// and the error names it. Later rows overtake it, even in a fifo group, unless they depend on it.
+//
+// A row with [jobboard.After] stays if it names a job that has not been posted, even a dropped one. A row with
+// [jobboard.AfterGroup] stays as long as a row of that group does. Rows with [jobboard.ConflictReplace] and the same key keep
+// their order while the first is only refused for now or waits for a row, so that old details never overwrite new ones.
 func (o Outbox) Flush(ctx context.Context, db *sql.DB, client *jobboard.Client) (int, error) {
 	if err := o.check(); err != nil {
 		return 0, err
@@ -31,9 +38,13 @@ func (o Outbox) Flush(ctx context.Context, db *sql.DB, client *jobboard.Client) 
 	}
 }
 
-// Relay flushes the outbox until ctx ends, and then returns nil. It outlasts outages of the database and the cluster, tries
-// a refused row again every 30 s, and logs both to [jobboard.Client.Logger]. It returns an error if the token is refused, the
+// Relay flushes the outbox until ctx ends, and then returns nil. It outlasts outages of the database and the cluster, tries a
+// refused row again every 30 s, and logs both to [jobboard.Client.Logger]. It returns an error if the token is refused, the
 // cluster is too old or the client is closed.
+//
+// Except in SQLite, it locks only rows that it has posted, so it and your transactions never wait for each other. On MariaDB and
+// MySQL that takes two statements for each row, so run it near the database. With binlog_format=STATEMENT, it also commits each
+// row alone, and an insert may wait for that.
 func (o Outbox) Relay(ctx context.Context, db *sql.DB, client *jobboard.Client) error {
 	if err := o.check(); err != nil {
 		return err

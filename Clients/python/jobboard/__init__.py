@@ -11,7 +11,7 @@ from jobboard._core.posts import JobOptions, NewJob, Post
 from jobboard._core.steps import NewStep
 from jobboard._core.workflows import Suspend
 from jobboard.errors import JobboardError, JobCancelled, JobFailed
-from jobboard.models import Book, Claim, Event, Job, Rate
+from jobboard.models import Book, Claim, Entry, Event, Job, Rate
 
 if TYPE_CHECKING:
     from jobboard._app import App, Task
@@ -22,12 +22,15 @@ if TYPE_CHECKING:
     from jobboard._members import Call, Sleep, WaitFor
     from jobboard._rules import Backoff, StepOptions, TaskOptions
     from jobboard._worker.worker import Worker
+    from jobboard._workflows.answering import Request
     from jobboard._workflows.context import Context, current
+    from jobboard._workflows.log_handler import LogHandler
 else:
 
     def __getattr__(name: str) -> Any:
         # aiohttp is optional, and a program that only needs the client should start quickly.
-        tasks = ("_members", "_rules", "_context", "_workflows.context", "_handle", "_app", "_worker.worker")
+        workflows = ("_workflows.log_handler", "_workflows.answering", "_workflows.context")
+        tasks = ("_members", "_rules", "_context", *workflows, "_handle", "_app", "_worker.worker")
         for module in ("_async_client",) if name in ("AsyncClient", "AsyncSession") else tasks if name in __all__ else ():
             if name in (names := vars(import_module(f"jobboard.{module}"))):
                 return globals().setdefault(name, names[name])
@@ -49,6 +52,7 @@ __all__ = [
     "Consume",
     "Context",
     "Ending",
+    "Entry",
     "Event",
     "Finished",
     "Job",
@@ -57,11 +61,13 @@ __all__ = [
     "JobHandle",
     "JobOptions",
     "JobboardError",
+    "LogHandler",
     "NewJob",
     "NewStep",
     "Post",
     "Rate",
     "Reject",
+    "Request",
     "Retry",
     "ScheduleOptions",
     "Session",

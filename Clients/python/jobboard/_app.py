@@ -23,6 +23,7 @@ from jobboard._handle import JobHandle
 from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions, checked, refuse_false, warn_once, with_hook
 from jobboard._tasks import keys, signatures
 from jobboard._tasks.arguments import bind_details, by_name
+from jobboard._tasks.conversations import PostsWithSignals, async_client
 from jobboard._tasks.definitions import redefine
 from jobboard._tasks.new_jobs import make_job
 from jobboard._tasks.run_state import in_thread
@@ -148,6 +149,7 @@ class App:
 
         def register(function: Callable[_P, _R]) -> Task[_P, _R]:
             task = Task(self, function, name, rules).using(board=board, **cast(JobOptions, job_options))
+            task._own_key = options.get("key")
             if (earlier := self.tasks.get(task.name)) is not None:
                 redefine(earlier, task)
             self.tasks[task.name], self._task_boards[task.board] = task, None
@@ -220,12 +222,22 @@ class App:
         job._board = board if board is None or self._redirect is None else self._client_for(board).board
         job._is_diverted = board is not None and name in self.tasks and self.tasks[name].board != board
         job._home = self._board or ""
-        if "key" in options and name in self.tasks:
-            job._has_task_key = options["key"] == self.tasks[name]._options.get("key")
         undo = options.get("on_trash")
-        if isinstance(undo, NewJob) and undo._board is not None and undo._board != (own := job._board or self.client.board):
-            warn_once(f"as on_trash of {name}, {undo.fields['name']} runs on the board {own}, not on {undo._board}")
+        if isinstance(undo, NewJob) and (undo._board is not None or undo._home not in (None, job._home)):
+            self._check_move(undo, job._board or self.client.board, f"on_trash of {name}")
         return job
+
+    def _check_move(self, job: NewJob, board: str, role: str) -> None:
+        """For a job that the cluster posts to the board of another."""
+        if (usual := self._board_of(job)) not in (None, board):
+            fact = f"as {role}, {job.fields['name']} runs on the board {board}, not on {usual}"
+            if not self._has_task(job.fields["name"]):
+                advice = f"register it here too, or pass using(board={board!r}) if a worker of that board has it"
+                raise InvalidArgument(f"{fact}, but this app lacks that task; {advice}")
+            warn_once(fact)
+
+    def _has_task(self, name: str) -> bool:
+        return name in self.tasks
 
     def _task_of(self, job: Job) -> Any:
         return self.tasks.get(job.name)
@@ -241,7 +253,7 @@ class App:
         return plain if task is None or task._converter is None else task._converter.result.load(plain)
 
 
-class Task(Generic[_P, _R]):
+class Task(PostsWithSignals, Generic[_P, _R]):
     """A function that can be posted. Its job has its name, and the arguments as details.
 
     A result that is not JSON, or is over 1 MiB, trashes the job, so that the work is not repeated.
@@ -256,6 +268,7 @@ class Task(Generic[_P, _R]):
         self.name: str = function.__name__ if name is None else name
         self.origin = f"{function.__module__}.{getattr(function, '__qualname__', self.name)}"
         self._options: JobOptions = {}
+        self._own_key: object = None
         self._rules = rules
         self._converter = _convert.Converter(function) if rules.convert else None
         self._signature = signatures.for_binding(function)
@@ -289,7 +302,9 @@ class Task(Generic[_P, _R]):
             raise (TypeError if isinstance(error, TypeError) else InvalidArgument)(f"{self.name}(): {error}") from None
         if "key" in options:
             options = keys.with_key(self.name, options, self._signature, (), details)
-        return self.app._new_job(self.name, self.board, plain, options, self._rules)
+        job = self.app._new_job(self.name, self.board, plain, options, self._rules)
+        keys.mark_constant(job, self._own_key, self._signature)
+        return job
 
     @functools.cached_property
     def _orders(self) -> dict[tuple[object, ...], tuple[str, ...]]:
@@ -314,13 +329,12 @@ class Task(Generic[_P, _R]):
 
     async def apost(self, /, *args: Any, **kwargs: Any) -> JobHandle[Any]:
         """`post` for coroutines."""
-        if (client := self.app._async_connection()).board != (board := self.client.board):
-            client = client.using(board=board)
-        return JobHandle(self.app, (await client.post_many([self.job(*args, **kwargs)]))[0])
+        return JobHandle(self.app, (await async_client(self).post_many([self.job(*args, **kwargs)]))[0])
 
     def schedule(self, name: str | None = None, **options: Unpack[ScheduleOptions]) -> TaskSchedule[_P]:
         """As in `task.schedule(every=60).set(arguments)`. It takes `ScheduleOptions`; the name defaults to the task's.
 
+        Without a name, a process can set only one schedule for a task on each board. A later process replaces it.
         Its jobs get the task's job options. A delay or dependencies are refused, and `uuid` and `traceparent` are ignored.
         """
         return TaskSchedule(self.app, self, name, options)

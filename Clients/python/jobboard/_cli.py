@@ -64,6 +64,7 @@ from typing import NoReturn
 import jobboard
 from jobboard._app import App
 from jobboard._core.security import without_tokens
+from jobboard._core.visible import visible
 from jobboard._worker import command, logs
 from jobboard._worker.pool import INVALID
 from jobboard.errors import InvalidArgument, JobboardError
@@ -135,7 +136,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         set_up_logs = functools.partial(logs.configure, options.log_level, has_level)
         return command.work(load, set_up_logs, options, [sys.executable, *again] if is_supervised else None)
     except JobboardError as error:
-        print(f"jobboard-worker: {without_tokens(str(error))}", file=sys.stderr)
+        print(f"jobboard-worker: {visible(without_tokens(str(error)))}", file=sys.stderr)
         return command.exit_code(error)
     except KeyboardInterrupt:
         return 130

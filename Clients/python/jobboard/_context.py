@@ -40,9 +40,9 @@ class Suspended(BaseException):
     """Unwinds a task whose job has to wait, or starts again with `continue_with`. Let it pass: catching it changes nothing.
 
     `except Exception` doesn't catch it, but `finally` blocks, context managers and middleware end at every suspension. No step
-    starts while the task unwinds, and what it returns or raises then is ignored. No `timeout` counts the time in which a
-    job is suspended. A task is also unwound when its job is held, when a step waits for its next attempt, and before a new step
-    if the worker is stopping.
+    starts while the task unwinds, it stores no progress or checkpoint, and what it returns or raises is ignored. No `timeout`
+    counts the time in which a job is suspended. A task is also unwound when its job is held, when a step waits for its next
+    attempt, and before a new step if the worker is stopping.
 
     Under `gather`, in a `TaskGroup` or in threads, a wait ends when it is settled, also while other branches work. The job is
     suspended when no branch can go on, and wakes when any can. Keep slow work inside steps: a branch that

@@ -73,9 +73,9 @@ class Type:
             return value
         value, plain = self._plain(value)
         unset = [field for field in self._compared(value, plain) if defaults.choice(field[0]) != "send"]
-        if not unset:
-            return plain
-        return omissions.noted(self._lean(value, plain, unset), self._lean(value, plain, _omitted_by_choice(unset)))
+        if unset:
+            plain = omissions.noted(self._lean(value, plain, unset), self._lean(value, plain, _omitted_by_choice(unset)))
+        return defaults.with_factories_noted(value, plain)
 
     def _dumped(self, value: Any, **options: Any) -> Any:
         return self._adapter.dump_python(value, round_trip=True, by_alias=False, warnings=False, **options)

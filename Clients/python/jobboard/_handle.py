@@ -1,15 +1,18 @@
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import AsyncIterator, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Generic, Protocol, cast
 
 from jobboard._client import Client
+from jobboard._core import failure_texts
 from jobboard._core.calls import log
 from jobboard._core.jobs import Handle
 from jobboard._core.values import Duration
+from jobboard._core.visible import visible
+from jobboard._replay.attempts import ATTEMPT
 from jobboard.errors import Forgotten, JobCancelled, JobFailed, NotFound
-from jobboard.models import Job
+from jobboard.models import Entry, Job
 
 if TYPE_CHECKING:
     from jobboard._async_client import AsyncClient
@@ -76,6 +79,32 @@ class JobHandle(Handle, Generic[_R]):
         """`signal` for coroutines."""
         self.job = await self._app._async_connection().signal(self.job, name, value, idempotency_key=idempotency_key)
 
+    def ask(self, name: str, value: Any = None, *, idempotency_key: str | None = None, timeout: Duration | None = None) -> Any:
+        """Sends a request to the job's `next_request`, and returns the answer. `Client.ask` describes the errors."""
+        return self._app._connection().ask(self.job, name, value, idempotency_key=idempotency_key, timeout=timeout)
+
+    async def aask(
+        self, name: str, value: Any = None, *, idempotency_key: str | None = None, timeout: Duration | None = None
+    ) -> Any:
+        """`ask` for coroutines."""
+        return await self._app._async_connection().ask(self.job, name, value, idempotency_key=idempotency_key, timeout=timeout)
+
+    def follow(self, topic: str | None = None, *, after: int = 0, with_end: bool = False) -> Iterator[Entry]:
+        """What the job emits, until it ends; see `Client.follow`. Check each entry's `kind`, since not all are values."""
+        return self._app._connection().follow(self.job, topic, after=after, with_end=with_end)
+
+    def afollow(self, topic: str | None = None, *, after: int = 0, with_end: bool = False) -> AsyncIterator[Entry]:
+        """`follow` for `async for`."""
+        return self._app._async_connection().follow(self.job, topic, after=after, with_end=with_end)
+
+    def logs(self, follow: bool = False, *, after: int = 0) -> Iterator[Entry]:
+        """What the job has sent to a `LogHandler` so far; with `follow`, until it ends."""
+        return self._app._connection().logs(self.job, follow=follow, after=after)
+
+    def alogs(self, follow: bool = False, *, after: int = 0) -> AsyncIterator[Entry]:
+        """`logs` for `async for`."""
+        return self._app._async_connection().logs(self.job, follow=follow, after=after)
+
     @contextmanager
     def _known_to_exist(self) -> Iterator[None]:
         """The cluster can't always tell a forgotten job from one that never existed."""
@@ -96,13 +125,13 @@ class JobHandle(Handle, Generic[_R]):
             return cast(_R, job.result if kind is None else kind.load(job.result))
         if job.state == "TRASHED" and job.last_failure == "cancelled":
             raise JobCancelled(f"{job.name} {job.uuid} was cancelled", details={"failure": job.last_failure})
-        failure = "".join(f": {line}" for line in (job.last_failure or "").strip().splitlines()[-1:])
+        failure = f": {visible(failure_texts.cause(job.last_failure))}" if job.last_failure else ""
         if job.state == "TRASHED":
             raise JobFailed(f"{job.name} {job.uuid} is in the trash{failure}", details={"failure": job.last_failure})
-        if job.suspended:
+        if job.suspended and not job.suspended.step.name.startswith(ATTEMPT):
             raise TimeoutError(f"{job.name} {job.uuid} is still waiting for its step {job.suspended.step.name!r}")
-        if job.failures:
-            raise TimeoutError(f"{job.name} {job.uuid} is not finished (failures: {job.failures}){failure}")
+        if failures := job.failures + job.step_failures:
+            raise TimeoutError(f"{job.name} {job.uuid} is not finished (failures: {failures}){failure}")
         advice = f"; is a worker running on the board {job.board}?" if job.state == "UNCLAIMED" else ""
         raise TimeoutError(f"{job.name} {job.uuid} is still {job.state}{advice}")
 

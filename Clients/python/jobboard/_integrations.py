@@ -3,6 +3,8 @@
 Spans:
 - A run's span has the kind `CONSUMER` and a name like `process resize`. Its attributes include the board as
   `messaging.destination.name`, the job's uuid as `messaging.message.id`, `jobboard.name` and `jobboard.failures`.
+- Each attempt of a step is a span inside that, named after the step, with `jobboard.step` and `jobboard.attempt`. A step that is
+  replayed has none.
 - With `JOBBOARD_SEND_SPANS=1`, each call that posts gets a `PRODUCER` span like `send resize`, with its duration and any error.
   Runs are then children of that span. Follow-ups and a workflow's children get none.
 - To keep a job out of the trace, post it with `traceparent=None`. Scheduled jobs start their own traces.
@@ -11,6 +13,7 @@ Spans:
 What is reported:
 - Sentry gets an unhandled event, and the span gets the status `ERROR`, when a task raises an exception, times out, or crashes an
   isolated process. The job's details are attached only with Sentry 2's `send_default_pii=True`.
+- The same goes for each failed attempt of a step, with its original exception and the step's span.
 - Cancels and lost claims are not reported. `Retry` is reported only with `failure=True`, and `Reject` only if you raise it `from`
   another exception.
 - Two failures appear only in the log and in the job's `last_failure`: a result or follow-up that the cluster refuses, and the
@@ -25,17 +28,18 @@ import os
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 if TYPE_CHECKING:
-    from jobboard._opentelemetry import RunSpan, SendSpan
-    from jobboard._sentry import RunScope
+    from jobboard._opentelemetry import AttemptSpan, RunSpan, SendSpan
+    from jobboard._sentry import AttemptScope, RunScope
     from jobboard.models import Job
 
     #: What one library knows about one run.
     _Observer = RunSpan | RunScope
+    _AttemptObserver = AttemptSpan | AttemptScope
 
 _T = TypeVar("_T")
 _TRACING, _SENTRY = "opentelemetry.trace", "sentry_sdk"
@@ -43,7 +47,17 @@ _TRACING, _SENTRY = "opentelemetry.trace", "sentry_sdk"
 _FLUSH = 1.5
 #: The runs of this process, by the `id` of their job. A run's list is emptied when its failure is reported.
 _runs: dict[int, list[_Observer]] = {}
+#: The steps whose functions are running, by the `id` of their job and their name.
+_attempts: dict[tuple[int, str], list[_AttemptObserver]] = {}
 _UNOBSERVED = nullcontext()
+
+
+class Failure(NamedTuple):
+    """Of a step's attempt."""
+
+    error: BaseException
+    #: It is an event for Sentry, and not only the span's error.
+    is_event: bool
 
 
 @contextmanager
@@ -143,9 +157,36 @@ def _observing(job: Job, elapsed: float = 0) -> Iterator[list[_Observer]]:
             _each(observers, lambda each: each.end())
 
 
+def is_observed(job: Job) -> bool:
+    return bool(_runs.get(id(job)))
+
+
+def _begin_attempt(observers: list[_Observer], step: str, number: int) -> list[_AttemptObserver]:
+    attempts: list[_AttemptObserver] = []
+    _each(observers, lambda each: attempts.append(each.attempt(step, number)))
+    return attempts
+
+
+@contextmanager
+def attempting(job: Job, step: str, number: int, outcome: Callable[[], Failure | None]) -> Iterator[None]:
+    """Encloses the call of a step's function. `outcome` is asked after it."""
+    observers = _attempts[id(job), step] = _begin_attempt(_runs.get(id(job), []), step, number)
+    try:
+        with ExitStack() as stack:
+            _each(observers, lambda each: stack.enter_context(each.current()))
+            yield
+            if (failure := outcome()) is not None:
+                _each(observers, lambda each: each.failed(*failure))
+    finally:
+        if _attempts.pop((id(job), step), None) is not None:
+            _each(observers, lambda each: each.end())
+
+
 def disown(job: Job) -> None:
     """The worker has stopped an isolated run, and reports its timeout itself. This process's span would be a second one."""
     _runs.pop(id(job), None)
+    # The process has no other run.
+    _attempts.clear()
 
 
 @contextmanager
@@ -165,20 +206,30 @@ def record_failure(job: Job, error: BaseException) -> None:
 
 
 @contextmanager
-def reporting(job: Job, cause: str, elapsed: float = 0) -> Iterator[None]:
-    """Encloses the log record of a timeout or a crash, which another thread or process than the task's writes."""
+def reporting(job: Job, cause: str, elapsed: float = 0, steps: Mapping[str, int] | None = None) -> Iterator[None]:
+    """Encloses the log record of a timeout or a crash, which another thread or process than the task's writes.
+
+    `steps`: the numbers of the attempts that have failed, if it isn't the run that has.
+    """
     stack, _, last = cause.rstrip().rpartition("\n")
     message = last.removeprefix("TimeoutError: ")
     with _failing(job, elapsed) as observers, ExitStack() as scopes:
         _each(observers, lambda each: scopes.enter_context(each.current()))
-        _each(observers, lambda each: each.aborted("Crash" if message == last else "TimeoutError", message, stack))
+        attempts: list[_AttemptObserver] = []
+        for step, number in (steps or {}).items():
+            attempts += _attempts.pop((id(job), step), []) or _begin_attempt(observers, step, number)
+        failed: Sequence[_Observer | _AttemptObserver] = attempts or observers
+        _each(failed, lambda each: each.aborted("Crash" if message == last else "TimeoutError", message, stack))
         yield
         # The handler may never return.
+        _each(attempts, lambda each: each.end())
         _each(observers, lambda each: each.end())
 
 
 def flush() -> None:
     """The process is about to be killed."""
+    for attempts in list(_attempts.values()):
+        _each(attempts, lambda each: each.end())
     for observers in list(_runs.values()):
         _each(observers, lambda each: each.end())
     # In threads, since exporters may ignore the time limit.

@@ -1,4 +1,4 @@
-"""Posts and runs as spans. Only `_integrations` imports this, once the program has imported OpenTelemetry."""
+"""Posts, runs and steps as spans. Only `_integrations` imports this, once the program has imported OpenTelemetry."""
 
 from __future__ import annotations
 
@@ -81,6 +81,20 @@ class RunSpan(_Span):
             },
             start_time=time.time_ns() - int(elapsed * 1e9),
         )
+
+    def attempt(self, step: str, number: int) -> AttemptSpan:
+        return AttemptSpan(self._span, step, number)
+
+
+class AttemptSpan(_Span):
+    def __init__(self, run: trace.Span, step: str, number: int) -> None:
+        # A thread of the task may lack the run's context.
+        parent = None if trace.get_current_span().get_span_context().is_valid else trace.set_span_in_context(run)
+        attributes: dict[str, str | int] = {"jobboard.step": step, "jobboard.attempt": number}
+        self._span = _tracer(trace.get_tracer_provider()).start_span(step, parent, attributes=attributes)
+
+    def failed(self, error: BaseException, is_event: bool) -> None:
+        self.raised(error)
 
 
 class SendSpan(_Span):

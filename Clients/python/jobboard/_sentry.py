@@ -7,7 +7,7 @@ run, and is missing from the event of a crash.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import TYPE_CHECKING, ClassVar
 
 import sentry_sdk
@@ -37,7 +37,9 @@ class RunScope:
 
     def __init__(self, job: Job, elapsed: float) -> None:
         self._job, self._has_failed = job, False
-        self._error: BaseException | None = None
+        self._has_failed_step = False
+        #: The ids of the exceptions that are being reported.
+        self._reporting: set[int] = set()
         self._isolation, self._current = (scope.fork() for scope in self._inherited)
         scope = self._isolation
         scope.clear_breadcrumbs()
@@ -55,10 +57,12 @@ class RunScope:
             yield
 
     def _process(self, event: Event, hint: Hint) -> Event | None:
-        if self._has_failed and getattr(hint.get("log_record"), "name", None) == "jobboard.worker":
+        logger = getattr(hint.get("log_record"), "name", None)
+        error = (hint.get("exc_info") or (None, None))[1]
+        if (self._has_failed and logger == "jobboard.worker") or (self._has_failed_step and logger == "jobboard" and error):
             # The logging integration would report the failure a second time.
             return None
-        is_failure = self._error is not None and self._error is (hint.get("exc_info") or (None, None))[1]
+        is_failure = id(error) in self._reporting
         for exception in event.get("exception", {}).get("values", ()):
             if is_failure:
                 # `capture_exception` has no option for it.
@@ -69,18 +73,27 @@ class RunScope:
                     frame.pop("vars", None)
         return event
 
-    def raised(self, error: BaseException) -> None:
-        self._has_failed, self._error = True, error
-        sentry_sdk.capture_exception(error)
-        # Its frames must not outlive the run.
-        self._error = None
+    def _capture(self, error: BaseException, tags: dict[str, str]) -> None:
+        self._reporting.add(id(error))
+        try:
+            sentry_sdk.capture_exception(error, tags=tags)
+        finally:
+            self._reporting.discard(id(error))
 
-    def aborted(self, kind: str, message: str, stack: str) -> None:
+    def raised(self, error: BaseException) -> None:
+        self._has_failed = True
+        self._capture(error, {})
+
+    def attempt(self, step: str, number: int) -> AttemptScope:
+        return AttemptScope(self, {"jobboard.step": step, "jobboard.attempt": str(number)})
+
+    def aborted(self, kind: str, message: str, stack: str, tags: dict[str, str] | None = None) -> None:
         self._has_failed = True
         sentry_sdk.capture_event({
             "level": "error",
             "exception": {"values": [{"type": kind, "value": message, "mechanism": {"type": "generic", "handled": False}}]},
             "extra": {"stack": stack},
+            "tags": dict(tags or {}),
             # All timeouts would otherwise be one issue.
             "fingerprint": ["jobboard", self._job.name, kind],
         })
@@ -91,3 +104,26 @@ class RunScope:
     @staticmethod
     def flush(seconds: float) -> None:
         sentry_sdk.flush(seconds)
+
+
+class AttemptScope:
+    """A step shares its run's scope."""
+
+    def __init__(self, run: RunScope, tags: dict[str, str]) -> None:
+        self._run, self._tags = run, tags
+
+    def current(self) -> AbstractContextManager[None]:
+        return nullcontext()
+
+    def failed(self, error: BaseException, is_event: bool) -> None:
+        self._run._has_failed_step = True
+        if is_event:
+            # A thread of the task may lack the run's context.
+            with self._run.current():
+                self._run._capture(error, self._tags)
+
+    def aborted(self, kind: str, message: str, stack: str) -> None:
+        self._run.aborted(kind, message, stack, self._tags)
+
+    def end(self) -> None:
+        """A scope needs no ending."""

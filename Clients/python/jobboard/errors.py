@@ -151,6 +151,22 @@ class JobCancelled(JobFailed):
     """The job whose result was awaited was cancelled."""
 
 
+class RequestRefused(JobboardError):
+    """The task has refused a request. `details` has its `reason`, and the job's `uuid`."""
+
+    code = "request_refused"
+
+    @property
+    def reason(self) -> str:
+        return str(self.details.get("reason"))
+
+
+class Unanswered(JobboardError):
+    """A job has ended, continued or been trashed without answering a request. `details` has its `uuid`."""
+
+    code = "unanswered"
+
+
 class StepFailed(JobboardError):
     """A step has failed for good, in this or an earlier run. `details` has its error's `type`, `message` and any `details`."""
 

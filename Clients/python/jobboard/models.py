@@ -21,6 +21,9 @@ from jobboard._board_models import ScheduleTimes as ScheduleTimes
 from jobboard._board_models import SessionSummary as SessionSummary
 from jobboard._model import _TIME, _many, _read, _seconds
 from jobboard._model import Model as Model
+from jobboard._output_models import Answer as Answer
+from jobboard._output_models import Entry as Entry
+from jobboard._output_models import OutputPage as OutputPage
 
 State = Literal["UNCLAIMED", "CLAIMED", "COMPLETE", "TRASHED"]
 Priority = Literal["VERY_HIGH", "HIGH", "NORMAL", "LOW", "VERY_LOW"]
@@ -84,6 +87,8 @@ class Step(Model):
     duration: float | None = field(default=None, metadata=_seconds("duration_ms"))
     #: It is the sleep after a failed attempt of this step, and `value` is the error.
     attempt_of: str | None = None
+    #: The id of the request that the wait has taken.
+    request: str | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -93,6 +98,8 @@ class Signal(Model):
     name: str
     value: Any = field(repr=False)
     sent_on: datetime = field(metadata=_TIME)
+    #: Its id, if it is a request.
+    request: str | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -185,6 +192,8 @@ class Job(Model):
     #: Then the limit leaves out the `overcome_failures`: those before the job's last new step.
     max_failures_is_default: bool = False
     overcome_failures: int = 0
+    #: The failed attempts of its steps, which `failures` leaves out. `last_failure` may be from one.
+    step_failures: int = 0
     #: The signals that were still in the inbox when it was consumed.
     lost_signals: int = 0
     #: 2 while a worker that knows `first` and `continue_with` holds it; 3 if that also records its steps' errors.

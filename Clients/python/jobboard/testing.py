@@ -23,8 +23,9 @@ from uuid import uuid4
 
 from jobboard._app import App
 from jobboard._client import Client
-from jobboard._core import calls, values
+from jobboard._core import calls, output, signals, values
 from jobboard._core.cluster import default_board
+from jobboard._core.jobs import JobRef
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._core.values import Duration
 from jobboard._handle import JobHandle
@@ -32,6 +33,7 @@ from jobboard._model import _time
 from jobboard._nodes import Failure, Nodes, find_executable, inherited_environment, wait_for
 from jobboard._worker.worker import MAX_BOARDS, Worker
 from jobboard.errors import JobboardError, NotFound, Unauthorized, Unavailable, Unsupported
+from jobboard.models import Entry
 
 _TIMEOUT = 60
 
@@ -257,6 +259,23 @@ class TestBoard:
 
     def _are_neglected(self, boards: list[str]) -> bool:
         return len(boards) > MAX_BOARDS and any(self.client.using(board=board).explain_claim().job for board in self._boards())
+
+    def ask(self, app: App, job: JobRef, name: str, value: Any = None) -> Any:
+        """Sends a request, runs jobs like `run_until_idle`, and returns the answer. It raises as `Client.ask` does."""
+        run, cluster, request = self.client._transport.run, self.client._cluster, calls.new_key()
+        board = run(signals.send_request(cluster, job, name, value, request)).board
+        self.run_until_idle(app)
+        return run(signals.value_of(cluster.using(board), request, name, 0))
+
+    def emitted(self, job: JobRef, topic: str) -> list[Any]:
+        """The values that a job has emitted to a topic so far, without the void ones."""
+        kept: list[Entry] = []
+        for entry in self.client._transport.iterate(output.entries(self.client._cluster, job, topic, 0, waits=False)):
+            if entry.kind == "value":
+                kept.append(entry)
+            else:
+                kept = [each for each in kept if not entry.voids(each)]
+        return [entry.value for entry in kept]
 
     def now(self) -> datetime:
         """The time of the node's test clock, which keeps running between jumps. `datetime.now()` in a task doesn't follow it."""

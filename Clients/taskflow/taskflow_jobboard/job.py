@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import dataclasses
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from datetime import datetime
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 import jobboard
 from jobboard._core.values import Duration
@@ -12,9 +12,6 @@ from taskflow import exceptions, states
 from taskflow.jobs import base
 from taskflow_jobboard._claims import Record
 from taskflow_jobboard._errors import translated
-
-if TYPE_CHECKING:
-    from taskflow_jobboard.board import JobboardJobBoard
 
 #: What `expires_in` returns without a claim, like the Redis backend.
 NOT_CLAIMED = -2
@@ -26,13 +23,24 @@ def _local(moment: datetime) -> datetime:
     return moment.astimezone().replace(tzinfo=None)
 
 
+class _Board(Protocol):
+    """What a job needs of its `JobboardJobBoard`."""
+
+    _persistence: Any
+    _ttl: float
+
+    def _connection(self) -> jobboard.Client: ...
+    def _slices(self, timeout: Duration | None) -> Iterator[tuple[jobboard.Client, float]]: ...
+    def _record_of(self, job: base.Job) -> Record | None: ...
+
+
 class JobboardJob(base.Job):
-    def __init__(self, board: JobboardJobBoard, job: jobboard.Job, book: Any = None) -> None:
+    def __init__(self, board: _Board, job: jobboard.Job, book: Any = None) -> None:
         # Other clients may post any JSON value.
         details = job.details if isinstance(job.details, dict | None) else {"details": job.details}
         book_data = dataclasses.asdict(job.book) if job.book else None
         super().__init__(board, job.name, job.uuid, details, board._persistence, book, book_data)  # type: ignore[no-untyped-call]
-        self._board: JobboardJobBoard = board
+        self._board: _Board = board
         self._posted = job
         #: The claim that was made through this object.
         self._record: Record | None = None

@@ -1,7 +1,8 @@
+import { ASK_OPTIONS, askJob } from "./asking.js";
 import type { CheckOptions, Finding } from "./check.js";
 import { JobHandle } from "./handle.js";
 import { Settings } from "./job-settings.js";
-import { Link } from "./link.js";
+import { Link, signalMembers } from "./link.js";
 import type { CountQuery, GroupOptions, GroupPolicy, PauseOptions, ResumeOptions } from "./management.js";
 import { groupBody, pauseBody, resumeBody } from "./management.js";
 import { modelOf } from "./model-of.js";
@@ -11,6 +12,7 @@ import type { Answers, WireSchedule } from "./net/wire.js";
 import { checkedJob, NewJob } from "./new-job.js";
 import type {
   AppOptions,
+  AskOptions,
   BoardOptions,
   CallOptions,
   Definition,
@@ -25,7 +27,7 @@ import type {
 } from "./options.js";
 import { post, postAll } from "./posting.js";
 import { checkRules, type Rules, rulesOf } from "./rules.js";
-import type { Handler, Middleware } from "./run.js";
+import type { Handler, Middleware, StepMiddleware } from "./run.js";
 import type { StandardSchema } from "./schema.js";
 import { Task } from "./task.js";
 import { shareClass } from "./values/copies.js";
@@ -42,6 +44,11 @@ export type HandlesOf<Jobs extends readonly NewJob[]> = {
   -readonly [Index in keyof Jobs]: Jobs[Index] extends NewJob<infer Result> ? JobHandle<Result> : never;
 };
 
+function checkedMiddleware<Given>(middleware: Given): Given {
+  if (typeof middleware === "function") return middleware;
+  throw invalid(`middleware must be a function; got ${shown(middleware)}`);
+}
+
 /** A program's tasks, and its connection to the cluster. It connects at its first call, and keeps no process alive. */
 export class App {
   /** @internal */
@@ -50,6 +57,8 @@ export class App {
   readonly tasks = new Map<string, Rules>();
   /** @internal */
   readonly middleware: Middleware[] = [];
+  /** @internal */
+  readonly stepMiddleware: StepMiddleware[] = [];
   #link: Link | undefined;
 
   /** Makes an app without tasks. Its files and the environment are first read at its first call. */
@@ -123,12 +132,23 @@ export class App {
 
   /** Adds middleware around every run. The first is the outermost. */
   use(middleware: Middleware): this {
-    if (typeof middleware !== "function") throw invalid(`middleware must be a function; got ${shown(middleware)}`);
-    this.middleware.push(middleware);
+    this.middleware.push(checkedMiddleware(middleware));
     return this;
   }
 
-  /** Runs the app's tasks until `signal` is aborted. Rejects if the worker can't go on, as when its token is refused. */
+  /** Adds middleware around every attempt of a step. The first is the outermost. */
+  useForSteps(middleware: StepMiddleware): this {
+    this.stepMiddleware.push(checkedMiddleware(middleware));
+    return this;
+  }
+
+  /**
+   * Runs the app's tasks until `signal` is aborted. Rejects if the worker can't go on, as when its token is refused.
+   *
+   * Heartbeats also come from another thread, so a handler may block the event loop for longer than the `ttl`. One that blocks
+   * forever keeps all the worker's claims until their `maxRun`. The thread needs no file of its own, ignores `--require` and
+   * `--import`, and stays for the process's next worker.
+   */
   async work(options: WorkOptions = {}): Promise<void> {
     await new Worker(this, options).run();
   }
@@ -168,7 +188,18 @@ export class App {
   /** Like `JobHandle.signal`, for the job that holds a key. Throws `not_found` if none does. */
   async signalByKey(key: string, name: string, value?: unknown, options: BoardOptions & RepeatOptions = {}): Promise<void> {
     checkKeys(options, ["board", "idempotencyKey", "signal"]);
-    await this.link.signal(this.link.board(options.board), { key }, name, value, options);
+    await this.link.signal(this.link.board(options.board), { key }, signalMembers(name, value), options);
+  }
+
+  /** Like `JobHandle.ask`, for the job that holds a key. Throws `not_found` if none does. */
+  async askByKey<Answer = unknown>(
+    key: string,
+    name: string,
+    value?: unknown,
+    options: BoardOptions & AskOptions = {},
+  ): Promise<Answer> {
+    checkKeys(options, ["board", ...ASK_OPTIONS]);
+    return await askJob(this.link, this.link.board(options.board), { key }, name, value, options);
   }
 
   /** Lists a board's jobs. */

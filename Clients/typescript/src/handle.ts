@@ -1,9 +1,12 @@
-import type { Link } from "./link.js";
+import { ASK_OPTIONS, askJob } from "./asking.js";
+import { type Link, signalMembers } from "./link.js";
+import { LOG_TOPIC, type LogLine } from "./log.js";
 import { type RestoreOptions, restoration } from "./management.js";
 import { modelOf } from "./model-of.js";
 import type { Job, Step } from "./models.js";
 import type { WireJob } from "./net/wire.js";
-import type { CallOptions, RepeatOptions } from "./options.js";
+import type { AskOptions, CallOptions, RepeatOptions } from "./options.js";
+import { type FollowOptions, type JobOutput, outputOf } from "./output.js";
 import { type Duration, toMilliseconds } from "./values/durations.js";
 import { JobboardError, jobFailed } from "./values/error.js";
 import { checkKeys } from "./values/text.js";
@@ -25,6 +28,11 @@ export class JobHandle<Result = unknown> {
     this.board = board;
     this.duplicate = duplicate;
     this.#link = link;
+  }
+
+  /** What a step, result or signal stores of a handle. `App.handle` makes a handle of it again. */
+  toJSON(): { uuid: string; board: string; duplicate: boolean } {
+    return { uuid: this.uuid, board: this.board, duplicate: this.duplicate };
   }
 
   get #path(): string {
@@ -74,7 +82,29 @@ export class JobHandle<Result = unknown> {
   /** Sends up to 64 KiB of JSON to the job's `waitFor`, now or later. Throws `unclaimable` if the job has ended. */
   async signal(name: string, value?: unknown, options: RepeatOptions = {}): Promise<void> {
     checkKeys(options, ["idempotencyKey", "signal"]);
-    await this.#link.signal(this.board, { uuid: this.uuid }, name, value, options);
+    await this.#link.signal(this.board, { uuid: this.uuid }, signalMembers(name, value), options);
+  }
+
+  /**
+   * Sends a signal to the job's `nextRequest`, and gives the handler's answer unchecked. Throws `request_refused`, `unanswered`,
+   * or `timeout`. Their `details.idempotency_key` resumes the wait. A job that has ended already gives `unclaimable`.
+   */
+  async ask<Answer = unknown>(name: string, value?: unknown, options: AskOptions = {}): Promise<Answer> {
+    return await askJob(this.#link, this.board, { uuid: this.uuid }, name, value, checkKeys(options, ASK_OPTIONS));
+  }
+
+  /**
+   * What the job emits on a topic, or without one all its output with the log: in order, each once, whichever node answers. It
+   * goes on through `continueWith`, and ends when the job does. Throws `not_found` if the job is unknown.
+   */
+  follow<Value = unknown>(topic?: string, options: FollowOptions = {}): JobOutput<Value> {
+    return outputOf(this.#link, this.#path, topic, checkKeys(options, ["after", "signal"]), true);
+  }
+
+  /** The lines of the job's log so far. With `follow`, it goes on until the job ends. */
+  logs(options: FollowOptions & { follow?: boolean | undefined } = {}): JobOutput<LogLine> {
+    checkKeys(options, ["follow", "after", "signal"]);
+    return outputOf(this.#link, this.#path, LOG_TOPIC, options, options.follow === true);
   }
 
   /** The job's steps in order, with the large results of its children. */
@@ -96,8 +126,11 @@ export class JobHandle<Result = unknown> {
 }
 
 function whyUnfinished(job: WireJob): string {
-  if (job.suspended) return `is still waiting for its step ${JSON.stringify(job.suspended.step.name)}`;
-  if (job.failures) return `is not finished (failures: ${job.failures})`;
+  const step = job.suspended?.step;
+  const failures = (job.failures ?? 0) + (job.step_failures ?? 0);
+  if (step?.attempt_of) return `is waiting to try its step ${JSON.stringify(step.attempt_of)} again`;
+  if (step) return `is still waiting for its step ${JSON.stringify(step.name)}`;
+  if (failures) return `is not finished (failures: ${failures})`;
   if (job.not_before && Date.parse(job.not_before) > Date.now()) return `is delayed until ${job.not_before}`;
   if (job.after?.length || job.after_group) return "is still waiting for the jobs that it was posted after";
   if (job.state === "CLAIMED") return "is still running";

@@ -2,6 +2,7 @@ export { App, type HandlesOf } from "./app.js";
 export type { CheckOptions, Finding } from "./check.js";
 export { type ErrorCode, JobboardError, type Outcome, Reject, Retry, Suspended } from "./errors.js";
 export type { JobHandle } from "./handle.js";
+export type { JobLogger, LogLine } from "./log.js";
 export type { CountQuery, GroupOptions, GroupPolicy, PauseOptions, Rate, RestoreOptions, ResumeOptions } from "./management.js";
 export type {
   BoardEvent,
@@ -21,6 +22,7 @@ export type {
 export type { NewJob } from "./new-job.js";
 export type {
   AppOptions,
+  AskOptions,
   BoardOptions,
   CallOptions,
   JobOptions,
@@ -34,7 +36,18 @@ export type {
   WatchOptions,
   WorkOptions,
 } from "./options.js";
-export type { Handler, Middleware, ResultsOf, Run, StepOptions, WaitOptions } from "./run.js";
+export type { FollowOptions, JobOutput, OutputDrop, OutputEnd, OutputEntry, OutputValue, OutputVoid } from "./output.js";
+export type {
+  Handler,
+  JobRequest,
+  Middleware,
+  ResultsOf,
+  Run,
+  StepAttempt,
+  StepMiddleware,
+  StepOptions,
+  WaitOptions,
+} from "./run.js";
 export type { StandardSchema } from "./schema.js";
 export type { Task } from "./task.js";
 export { type Duration, toMilliseconds } from "./values/durations.js";

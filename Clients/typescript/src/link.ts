@@ -9,13 +9,12 @@ import type { AppOptions, JobQuery, Logger, RepeatOptions } from "./options.js";
 import { Results } from "./results.js";
 import { defaultBoard } from "./values/environment.js";
 import { invalid, JobboardError } from "./values/error.js";
-import { encode, members } from "./values/json.js";
-import { boardName, checkedName, describe } from "./values/text.js";
+import { encode, members, SIGNAL_BYTES } from "./values/json.js";
+import { boardName, checkedName, describe, printable } from "./values/text.js";
 import { now } from "./values/time.js";
 import { Semaphore } from "./values/waiting.js";
-import { announce } from "./writes.js";
+import { announce, writeGuard } from "./writes.js";
 
-const SIGNAL_BYTES = 64 << 10;
 // Bun queues all requests beyond 256 in a process, and heartbeats must not be among them.
 const MAX_CALLS = 64;
 const MAX_WAITS = 128;
@@ -34,13 +33,19 @@ function safeLogger(given: Logger | undefined): Logger {
   }
   const at = (level: keyof Logger) => (message: string) => {
     try {
-      if (given) given[level](message);
-      else console.error(`jobboard: ${message}`);
+      if (given) given[level](printable(message));
+      else console.error(`jobboard: ${printable(message)}`);
     } catch {
       // A broken logger must not stop a worker.
     }
   };
   return { warn: at("warn"), error: at("error") };
+}
+
+/** A signal as JSON members. With `request`, its sender waits for an answer. */
+export function signalMembers(name: string, value: unknown, request?: string): string {
+  checkedName(name, "a signal's name");
+  return `"name":${JSON.stringify(name)},"value":${encode(value, "the value", SIGNAL_BYTES)}${members({ request })}`;
 }
 
 /** An app's connection to its cluster, and the calls that several of the public classes make. */
@@ -49,6 +54,8 @@ export class Link {
   readonly cluster: Cluster;
   readonly exchange: Exchange;
   readonly results = new Results((request) => this.send(request));
+  /** The calls of `ask` whose signals are on their way. A test's worker waits for them. */
+  readonly unsentRequests = new Set<Promise<unknown>>();
   readonly #board: string;
   readonly #rename: ((board: string) => string) | undefined;
   readonly #traceparent: AppOptions["traceparent"];
@@ -77,12 +84,14 @@ export class Link {
     return this.board(job.fields.board ?? job.home);
   }
 
-  trace(): string | undefined {
+  /** What the app's hook gives, or else the trace of the calling run if the post `inherits` it. */
+  trace(inherits = true): string | undefined {
+    const inherited = inherits ? writeGuard.getStore()?.traceparent : undefined;
     try {
-      return this.#traceparent?.() || undefined;
+      return this.#traceparent?.() || inherited;
     } catch (error) {
       this.log.warn(`the traceparent hook has failed: ${describe(error)}`);
-      return undefined;
+      return inherited;
     }
   }
 
@@ -133,10 +142,9 @@ export class Link {
     this.log.warn(`some finished jobs are lost, and can't be searched: positions ${positions}`);
   }
 
-  async signal(board: string, job: { uuid: string } | { key: string }, name: string, value: unknown, options: RepeatOptions) {
+  /** `fields`: from `signalMembers`. A request needs an idempotency key, since exchanges can't carry it. */
+  async signal(board: string, job: { uuid: string } | { key: string }, fields: string, options: RepeatOptions): Promise<void> {
     announce("signal");
-    checkedName(name, "a signal's name");
-    const fields = `"name":${JSON.stringify(name)},"value":${encode(value, "the value", SIGNAL_BYTES)}`;
     if (options.idempotencyKey === undefined) {
       await this.exchange.perform(
         `{"action":"signal","board":"${board}",${fields}${members(job)}}`,

@@ -46,7 +46,7 @@ export interface Step {
    * `withdrawn`: it has lost a race of `first`.
    */
   state: "pending" | "done" | "failed" | "timed_out" | "unstored" | "reopened" | "withdrawn";
-  /** The result, the signal's value, or the error of a failed step. */
+  /** The result, the signal's value, or the error of a failed step with its `type`, `message` and `stack`. */
   value: unknown;
   /** When it was recorded. */
   startedOn: Date;
@@ -56,6 +56,8 @@ export interface Step {
   until?: Date;
   /** The name of the awaited signal. */
   signal?: string;
+  /** The id of the request that it has taken, if its signal came from `ask`. */
+  request?: string;
   /** The job that it has called. */
   child?: JobLink;
   /** The child's result is too large for `value`. `JobHandle.steps` has it. */
@@ -163,13 +165,15 @@ export interface Job<Result = unknown> {
   claims: number;
   /** How many attempts have failed. */
   failures: number;
+  /** How many attempts of its steps have failed. They don't count towards `maxFailures`. */
+  stepFailures?: number;
   /** It is trashed after this many failures. */
   maxFailures?: number;
   /** `maxFailures` is a library's default, which doesn't count `overcomeFailures`. */
   maxFailuresIsDefault?: boolean;
   /** How many of its failures came before its last new step. */
   overcomeFailures?: number;
-  /** Why it last failed, or was trashed. */
+  /** Why it or one of its steps last failed, or why it was trashed. */
   lastFailure?: string;
   /** How many of its leases or sessions have expired. */
   lostClaims: number;
@@ -177,7 +181,7 @@ export interface Job<Result = unknown> {
   maxLostClaims?: number;
   /** What the owner has reported last. */
   progress: unknown;
-  /** What an earlier owner reported last. */
+  /** What an earlier owner reported last, as before a suspension. */
   lastProgress: unknown;
   /** It may also hold steps. A handler reads its own value from `run.checkpoint`. */
   checkpoint?: unknown;
@@ -216,7 +220,7 @@ export interface Job<Result = unknown> {
   /** In a list, the number of its steps and signals. */
   omittedSteps?: number;
   /** The signals that no wait has taken yet. */
-  signals?: { name: string; value: unknown; sentOn: Date }[];
+  signals?: { name: string; value: unknown; sentOn: Date; request?: string }[];
   /** How many signals were still in its inbox when it became complete. */
   lostSignals?: number;
   /** `begun` if all its runs have recorded their errors, and `required` if only a worker that does can go on with it. */
@@ -289,7 +293,7 @@ export interface BoardEvent {
   owner?: string;
   /** The fence of that claim. */
   fence?: number;
-  /** Why the job failed or was trashed; or the name of a signal. */
+  /** Why the job or a step failed, or the job was trashed; or the name of a signal. */
   failure?: string;
   /** The steps that were recorded, waited for or settled. */
   step?: string;

@@ -40,8 +40,8 @@ export class NewJob<Result = unknown> {
   readonly text: string;
   /** @internal Its details as JSON. */
   readonly details: string;
-  /** @internal Set if its key is the one that all jobs of its task have. They share this object. */
-  declare constantKey?: { hasWarned: boolean };
+  /** @internal It has the key of all its task's jobs, and nothing says that it may be merged with those. */
+  declare hasConstantKey?: boolean;
   readonly #hook: string;
 
   /** @internal */
@@ -68,14 +68,29 @@ export class NewJob<Result = unknown> {
 
   /** @internal `uuid` and `trace` apply unless the job has its own. */
   encode(uuid: string | undefined, trace: string | undefined): string {
-    const id = this.fields.uuid ?? uuid;
     const parent = this.fields.traceparent === undefined ? trace : this.fields.traceparent;
     const traced = parent ? `,"traceparent":${JSON.stringify(parent)}` : "";
-    return `{${id ? `"uuid":"${id}",` : ""}${this.text}${traced}${this.#hook}}`;
+    const members = `${this.text}${traced}${this.#hook}`;
+    // The node looks in its archive only for a uuid that is the job's last member.
+    if (this.fields.uuid) return `{${members},"uuid":"${this.fields.uuid}"}`;
+    return uuid ? `{"uuid":"${uuid}",${members}}` : `{${members}}`;
   }
 }
 
 shareClass(NewJob, "NewJob");
+
+/** @internal */
+export const KEY_ADVICE = 'write key: (details) => …, or merge them with onConflict: "same"';
+
+/** @internal Takes details as JSON. */
+export const isEmpty = (details: string): boolean => details === "null" || details === "{}" || details === "[]";
+
+/** @internal Only a post can compare its details with those of the key's holder. */
+export function unkeyable({ name }: NewJob, role: string): Error {
+  return invalid(
+    `all jobs of ${name} have the same key, so this ${role} could be merged with one that has other details; ${KEY_ADVICE}`,
+  );
+}
 
 /** @internal */
 export function checkedJob(job: unknown): NewJob {

@@ -17,7 +17,10 @@ export interface AppOptions {
   url?: string | readonly string[] | undefined;
   /** Where the app posts and reads. Default: `JOBBOARD_BOARD`, or `default`. */
   board?: string | undefined;
-  /** How long a call tries the nodes before it throws `unavailable`. Default: 10 s. */
+  /**
+   * How long a call tries the nodes before it throws `unavailable`, not counting time in which the event loop is blocked.
+   * Default: 10 s.
+   */
   timeout?: Duration | undefined;
   /** The path of the cluster's CA file, or `""` for none. Default: `JOBBOARD_TLS_CA`. */
   tlsCa?: string | undefined;
@@ -29,7 +32,10 @@ export interface AppOptions {
   logger?: Logger | undefined;
   /** Has no effect. False is an error. */
   strict?: boolean | undefined;
-  /** Supplies the current W3C trace context whenever a job is posted. */
+  /**
+   * Supplies the current W3C trace context whenever a job is posted. If it gives none, a handler's posts, follow-ups and
+   * children inherit their job's trace, except for a post with an `idempotencyKey`.
+   */
   traceparent?: (() => string | undefined) | undefined;
 }
 
@@ -48,6 +54,14 @@ export interface BoardOptions extends CallOptions {
 /** For writes that a caller may want to repeat. The library's own retries need no key. */
 export interface RepeatOptions extends CallOptions {
   /** A later call with the same key and content has no effect, and gets the same answer. */
+  idempotencyKey?: string | undefined;
+}
+
+/** The options of `JobHandle.ask`. */
+export interface AskOptions extends CallOptions {
+  /** How long to wait for the answer. The request stays with the job afterwards. Default: forever. */
+  timeout?: Duration | undefined;
+  /** Names the request on its board. A later call with the same key and content sends nothing, and waits for the same answer. */
   idempotencyKey?: string | undefined;
 }
 
@@ -81,7 +95,10 @@ export interface JobOptions {
   keyUntil?: "claimed" | "ended" | Date | undefined;
   /** How long after the post the key becomes free; instead of `keyUntil`. */
   keyFor?: Duration | undefined;
-  /** What the post does if another job holds the key. Default: `same`, which returns that job. */
+  /**
+   * What the post does if another job holds the key.
+   * By default it returns that job, but refuses one of another name, and for a task's constant key one with other details.
+   */
   onConflict?: "same" | "refuse" | "replace" | "extend_delay" | undefined;
   /** How long after the job's first post `replace` and `extend_delay` can delay it at most. */
   maxDelay?: Duration | undefined;
@@ -97,7 +114,10 @@ export interface JobOptions {
   afterGroup?: string | undefined;
   /** What happens to the job if one that it waits for is trashed. Default: `trash`. */
   afterFailed?: "trash" | "run" | "wait" | undefined;
-  /** A job that the cluster posts to the same board if this one is trashed. A task gets the same details, whatever its type. */
+  /**
+   * A job that the cluster posts to the same board if this one is trashed. It can't have a key, or name another board. A task
+   * gets the details that this job was posted with, whatever its type, and even after `continueWith`.
+   */
   onTrash?: NewJob | { job(details: never): NewJob } | undefined;
 }
 
@@ -118,7 +138,8 @@ export interface TaskOptions extends JobOptions {
   retryIf?: ((error: unknown) => boolean) | undefined;
   /**
    * What a later run gets from the schema. `fresh`: its own output. `stored`: the first run's whole output, even if the details
-   * no longer fit. Default: `fresh`.
+   * no longer fit. Storing takes one request, the output can't have instances of your own classes, and all who may read the job
+   * can see it. Default: `fresh`.
    */
   schemaOutput?: "fresh" | "stored" | undefined;
 }
@@ -141,8 +162,8 @@ export interface TaskConfig extends Omit<TaskOptions, "backoff"> {
 /** The options of a task whose `key` depends on each job's details. */
 export interface KeyedTaskOptions<Details> extends Omit<TaskConfig, "key"> {
   /**
-   * Gets the details as they are posted, unless the post has its own key. If it gives `undefined`, `null` or `""`, the job has
-   * no key.
+   * Gets the details as they are posted, before any schema, unless the post has its own key. If it gives `undefined`, `null` or
+   * `""`, the job has no key.
    */
   key: (details: Details) => string | null | undefined;
 }

@@ -1,9 +1,10 @@
+import { ASK_OPTIONS, ask } from "./asking.js";
 import type { JobHandle } from "./handle.js";
 import { Settings } from "./job-settings.js";
-import type { Link } from "./link.js";
+import { type Link, signalMembers } from "./link.js";
 import { NewJob } from "./new-job.js";
-import type { AppOptions, CallOptions, Definition, JobOptions } from "./options.js";
-import { post } from "./posting.js";
+import type { AppOptions, AskOptions, CallOptions, Definition, JobOptions, RepeatOptions } from "./options.js";
+import { post, postWithSignal } from "./posting.js";
 import type { StandardSchema } from "./schema.js";
 import { shareClass } from "./values/copies.js";
 import { invalid, withFinalErrors } from "./values/error.js";
@@ -31,7 +32,6 @@ export class Task<Details = unknown, Result = unknown> {
   readonly #settings: Settings;
   readonly #app: Home;
   readonly #keyOf: ((details: never) => unknown) | undefined;
-  readonly #constantKey: NewJob["constantKey"];
 
   /** @internal */
   constructor(app: Home, name: string, options: Definition) {
@@ -41,18 +41,51 @@ export class Task<Details = unknown, Result = unknown> {
     const fixed = isComputed ? { ...options, key: undefined } : (options as JobOptions);
     this.#settings = new Settings(name, fixed, WORKER_OPTIONS, DEFAULTS);
     this.#keyOf = isComputed ? key : undefined;
-    this.#constantKey = key && !isComputed ? { hasWarned: false } : undefined;
     this.#schema = options.schema;
     this.#app = app;
   }
 
-  /** Posts a job. If its `uuid` or `key` is taken, the handle is the existing job's and has `duplicate` set. */
+  /**
+   * Posts a job. If its `uuid` or `key` is taken, the handle is the existing job's and has `duplicate` set. Concurrent posts and
+   * signals share requests.
+   */
   post(details: Details, options?: JobOptions & CallOptions): Promise<JobHandle<Result>> {
     try {
       return post(this.#app.link, this.#job(details, options, ["signal"]), options?.signal);
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  /**
+   * Sends a signal to the job that holds the `key`, or else posts the job with it, atomically. If that job completes without
+   * taking the signal, the post starts a successor, which takes over the key and the unread signals. A wait that has lost a
+   * `Promise.race` takes a signal for good unless the handler returns first, so race with `Run.first` or a `timeout`.
+   *
+   * The job can't have `uuid`, `after`, `afterGroup`, `keyUntil`, `keyFor`, an `onConflict` other than `same`, or over 256 KiB of
+   * details.
+   */
+  async postWithSignal(
+    name: string,
+    value: unknown,
+    details: Details,
+    options: JobOptions & RepeatOptions = {},
+  ): Promise<JobHandle<Result>> {
+    const job = this.#job(details, options, ["idempotencyKey", "signal"]);
+    return await postWithSignal(this.#app.link, job, signalMembers(name, value), options);
+  }
+
+  /** Like `postWithSignal`, and then waits for the answer as `JobHandle.ask` does, also from a successor. */
+  async postAndAsk<Answer = unknown>(
+    name: string,
+    value: unknown,
+    details: Details,
+    options: JobOptions & AskOptions = {},
+  ): Promise<Answer> {
+    const { link } = this.#app;
+    const job = this.#job(details, options, ASK_OPTIONS);
+    const send = (id: string) => postWithSignal(link, job, signalMembers(name, value, id), options);
+    return await ask(link, link.boardOf(job), name, options, send);
   }
 
   /** Makes a job without posting it: for `postAll`, a schedule, a follow-up or a child. */
@@ -64,7 +97,8 @@ export class Task<Details = unknown, Result = unknown> {
     const settings = options === undefined ? this.#settings : new Settings(this.name, options, others, this.#settings.fields);
     const hasOwnKey = options?.key !== undefined;
     const job = this.#make(this.#keyOf && !hasOwnKey ? this.#withKey(settings, details) : settings, details);
-    if (this.#constantKey && !hasOwnKey) job.constantKey = this.#constantKey;
+    const isConstant = this.#settings.fields.key && !hasOwnKey;
+    if (isConstant && !job.fields.on_conflict) job.hasConstantKey = true;
     return job;
   }
 

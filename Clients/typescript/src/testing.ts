@@ -27,7 +27,7 @@ const TIMEOUT = 120_000;
 export interface IdleOptions extends Pick<WorkOptions, "concurrency" | "signal"> {
   /** How long to wait for jobs that are delayed, or backing off after a failure. Default: not at all. */
   idle?: WorkOptions["untilIdle"];
-  /** End the sleeps that begin during this call at once. */
+  /** End the sleeps that begin during this call at once. In a `first`, the earliest wins, unless a signal was sent before. */
   skipSleeps?: boolean | undefined;
   /** Let the waits with a time limit that begin during this call time out at once, unless their signal was sent before. */
   skipTimeouts?: boolean | undefined;
@@ -37,11 +37,11 @@ export interface IdleOptions extends Pick<WorkOptions, "concurrency" | "signal">
 export interface TestBoard {
   /** The board that stands in for the app's own. */
   readonly name: string;
-  /** Runs jobs, follow-ups and children until none is ready. By default, it runs one at a time. */
+  /** Runs jobs, follow-ups and children until none is ready, by default one at a time. It sees each `ask` made before it. */
   runUntilIdle(options?: IdleOptions): Promise<void>;
   /** Moves the node's clock on, and runs the jobs that become ready at each timer on the way. Needs `testClock`. */
   advance(duration: Duration, options?: Pick<IdleOptions, "concurrency" | "signal">): Promise<void>;
-  /** The node's time, which keeps running between jumps. Needs `testClock`. */
+  /** The node's time, which keeps running between jumps. `Date` doesn't follow it. Needs `testClock`. */
   now(): Promise<Date>;
 }
 
@@ -140,6 +140,7 @@ export class TestNode {
       checkKeys(given, ["idle", "concurrency", "signal", "skipSleeps", "skipTimeouts"]);
       const { idle = 0, concurrency = 1, signal, skipSleeps, skipTimeouts } = given;
       for (const { board } of app.tasks.values()) link.board(board);
+      await Promise.allSettled(link.unsentRequests);
       // A task may post to a board that was not known before.
       for (let served = 0; served < boards.size; ) {
         served = boards.size;

@@ -30,13 +30,35 @@ test("a call tries the other address", async (context) => {
   assert.equal((await job.get()).name, "mail");
 });
 
-test("the heartbeat thread tries the other address", { timeout: 60_000 }, async () => {
-  const server = createServer((_, response) => response.end("{}"));
-  const url = await frozenBeside(await listen(server));
-  const lookup = `require("node:dns").lookup = (host, options, answer) => answer(null, ${JSON.stringify(ADDRESSES)});`;
-  const thread = new Worker(`${lookup} require("node:module").syncBuiltinESMExports(); ${PROGRAM_TEXT}`, { eval: true });
-  after(() => thread.terminate().then(() => shut(server)));
-  await once(thread, "message");
-  thread.postMessage({ session: "s", ttl: 2000, urls: [url], addresses: new Map() });
-  assert.equal((await once(thread, "message"))[0].session, "s");
+const slowly = (answer: (...all: unknown[]) => void) => setTimeout(answer, 400, null, ADDRESSES.slice(1));
+
+test("a call follows a name that has moved, although look-ups are slow", async (context) => {
+  const url = await frozenBeside(node.url);
+  const lookup = context.mock.method(dns, "lookup", (_: string, __: object, answer: () => void) => slowly(answer));
+  lookup.mock.mockImplementationOnce((_: string, __: object, answer: (...all: unknown[]) => void) =>
+    setTimeout(answer, 0, null, ADDRESSES.slice(0, 1)),
+  );
+  assert.equal((await new App({ url, logger: quiet }).post("mail")).duplicate, false);
 });
+
+const LOOKUPS = [
+  ["tries the other address", `answer(null, ${JSON.stringify(ADDRESSES)})`, []],
+  [
+    "follows a name that has moved, although look-ups are slow",
+    `setTimeout(answer, 400, null, ${JSON.stringify(ADDRESSES.slice(1))})`,
+    [["localhost", ADDRESSES.slice(0, 1)]],
+  ],
+] as const;
+
+for (const [title, answer, known] of LOOKUPS) {
+  test(`the heartbeat thread ${title}`, { timeout: 60_000 }, async () => {
+    const server = createServer((_, response) => response.end("{}"));
+    const url = await frozenBeside(await listen(server));
+    const lookup = `require("node:dns").lookup = (host, options, answer) => ${answer};`;
+    const thread = new Worker(`${lookup} require("node:module").syncBuiltinESMExports(); ${PROGRAM_TEXT}`, { eval: true });
+    after(() => thread.terminate().then(() => shut(server)));
+    await once(thread, "message");
+    thread.postMessage({ session: "s", ttl: 2000, urls: [url], addresses: new Map<string, unknown>(known), lookupTime: 100 });
+    assert.equal((await once(thread, "message"))[0].session, "s");
+  });
+}

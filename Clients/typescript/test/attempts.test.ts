@@ -6,7 +6,6 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { App, type JobboardError, Reject, Retry, type Run } from "jobboard";
-import { StepRunner } from "#internal/workflow/step-runner.js";
 import { setUp, stepsOf } from "./on-node.js";
 import { hasCode, latch } from "./support.js";
 
@@ -40,7 +39,9 @@ test("a handler doesn't see a failed attempt, so it doesn't both refund and ship
   const steps = await stepsOf(job);
   assert.deepEqual(Object.keys(steps), ["$attempt:ship:1", "$attempt:ship:2", "ship"]);
   const { attemptOf, value } = steps["$attempt:ship:2"] ?? assert.fail();
-  assert.deepEqual([attemptOf, value], ["ship", { type: "Error", message: "é".repeat(512) }]);
+  const { stack, ...error } = value as { stack: string };
+  assert.deepEqual([attemptOf, error], ["ship", { type: "Error", message: "é".repeat(512) }]);
+  assert.match(stack, /^ {4}at .*attempts\.test\.js/);
   assert.ok(steps.ship?.durationMs);
 });
 
@@ -166,22 +167,6 @@ test("the timeout stops each step and not the run; an error is an attempt, and a
   assert.match(JSON.stringify((await stepsOf(job))["$attempt:work:1"]?.value), /exceeded its timeout/);
   assert.equal(await inherited.result(now), null);
   await assert.rejects(endless.result(now), hasCode("job_failed", /exceeded its timeout/));
-});
-
-test("a step that ignores its timeout holds the job", async (context) => {
-  const { overtime } = StepRunner;
-  StepRunner.overtime = 5;
-  context.after(() => Object.assign(StepRunner, { overtime }));
-  const { app, board } = setUp();
-  const task = app.task("stuck", eager, (_, run) => {
-    const { signal } = run;
-    return run.step("work", () => once(signal, "abort").then(() => fail()), { timeout: 5 });
-  });
-  const job = await task.post();
-  await board.runUntilIdle();
-  const { held, failures, steps } = await job.get();
-  assert.match(held?.reason ?? "", /the step "work" exceeded its timeout .* had not returned/);
-  assert.deepEqual([failures, steps ?? []], [0, []]);
 });
 
 test("a stopping worker ends at a step's border, without a failure", async () => {

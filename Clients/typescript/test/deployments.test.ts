@@ -59,6 +59,7 @@ test("a handler can't catch a mismatch, and its open steps are recorded first", 
   const job = await deploy(old).post(null);
   await board.runUntilIdle();
   deploy(async (run) => {
+    await run.first("answer", Wait.signal("yes"));
     const open = run.step("open", () => 1).then(() => run.step("next", () => effects.push("next")));
     await run.sleep("charge", 0).catch(() => effects.push("caught"));
     await open;
@@ -91,6 +92,7 @@ test("the check takes a listing, needs no cluster for it, runs no step, and bloc
     const cancel = offline.handle(run.job.uuid).cancel();
     await cancel.catch((error) => effects.push(error.message));
     await run.version("gift");
+    await run.step("charge", () => effects.push("charged"));
     await run.step("gift", () => effects.push("gift"));
   };
   deploy(eager, {}, offline);
@@ -128,7 +130,7 @@ test("the check finds an error only before the end of the record, and a recorded
   });
   assert.deepEqual(await reasons(), []);
   deploy(charge);
-  assert.deepEqual(await reasons(), []);
+  assert.match((await reasons()).join(), /has taken a signal/);
   for (const handled of [false, true]) {
     Object.assign(whole.steps[0], { state: "failed", value: { message: "declined" }, handled });
     assert.equal((await reasons()).length, Number(handled));

@@ -177,14 +177,6 @@ test("a step of the old code makes a job old, also behind an added sleep", async
   assert.deepEqual([await Promise.all(jobs.map((job) => job.result({ timeout: 0 }))), warnings], [[false, false, false], []]);
 });
 
-test("older code that gets a job with a version warns", async () => {
-  const { app, board, warnings } = setUp();
-  const job = await app.task("ship", (_, run) => run.step("letter", () => {})).post();
-  await leftBy(job, [{ name: "$version:parcel", value: true }]);
-  await board.runUntilIdle();
-  assert.match(warnings.join("\n"), /^.*the version "parcel".*$/);
-});
-
 test("a sleep or wait until a time before 1970 ends at once", async () => {
   const { app, board } = setUp();
   const task = app.task("late", async (_, run) => {

@@ -24,7 +24,7 @@ for (const [how, state, end] of endings) {
     };
     const task = app.task("order", { backoff: 20 }, async (isSecondRound: boolean, run) => {
       if (isSecondRound) return undefined;
-      void run.step("outer", () => run.step("inner", work).then(() => effects.push("done")));
+      void run.step("outer", () => run.step("inner", work).then(() => effects.push("done"))).catch(() => {});
       await hasTried;
       void run.sleep("left", "1h");
       return await end(run);
@@ -41,7 +41,7 @@ test("a run that can't read the end of an inner step's backoff fails instead of 
   const { app, board } = setUp();
   t.mock.method(Execution.prototype, "read", () => Promise.reject(new Error("forbidden")));
   const task = app.task("order", { backoff: "1h" }, (_, run) => {
-    void run.step("outer", () => run.step("inner", () => Promise.reject(new Error("not yet"))));
+    void run.step("outer", () => run.step("inner", () => Promise.reject(new Error("not yet")))).catch(() => {});
   });
   const job = await task.post();
   await board.runUntilIdle();

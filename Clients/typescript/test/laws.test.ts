@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import type { JobboardError, Run } from "jobboard";
-import { digestOf, positions } from "#internal/workflow/core/children.js";
+import { digestOf } from "#internal/workflow/core/children.js";
 import { ask, leftBy, pathOf, setUp, stepsOf } from "./on-node.js";
 import { latch } from "./support.js";
 
@@ -161,8 +161,8 @@ test("a recorded step wins against any timer, as it did in the first run", async
   assert.equal(await job.result({ timeout: 0 }), "steps");
 });
 
-test("children get their own results when their list comes in another order, and a changed one is reported", async () => {
-  const { app, board, warnings } = setUp();
+test("children get their own results when their list comes in another order, and a changed one holds the job", async () => {
+  const { app, board } = setUp();
   const upper = app.task("upper", ({ file }: { file: string }) => file.toUpperCase());
   const task = app.task("album", (later: string, run) => {
     const files = run.job.steps ? later : "abca";
@@ -174,19 +174,13 @@ test("children get their own results when their list comes in another order, and
   const [shuffled, changed] = await app.postAll([task.job("caab"), task.job("xaba")]);
   await board.runUntilIdle();
   assert.deepEqual(await shuffled.result({ timeout: 0 }), [..."CAAB"]);
-  assert.deepEqual(await changed.result({ timeout: 0 }), [..."CABA"]);
-  assert.match(warnings.join("\n"), RegExp(`^album ${changed.uuid} .*matches no recorded child.*$`));
-});
-
-test("children that are not yet recorded take the free positions", () => {
-  assert.deepEqual(positions([..."dcba"], ["a", "b", undefined, undefined]), [2, 3, 1, 0]);
-  assert.deepEqual(positions([..."cx"], [..."abc"]), [2, 1]);
+  assert.match((await changed.get()).held?.reason ?? "", /"all\[2\]" has called another task, or one with other arguments/);
 });
 
 test("a child's digest is the hash that all libraries use", () => {
   const job = setUp().app.job("é", { "\u{1f600}": 1e21, "\uffff": [2n ** 63n, 0.5], 10: 'a\n"', 9: null });
   const text = 'é\n{"10":"a\\n\\"","9":null,"\uffff":[9223372036854775808,0.5],"\u{1f600}":1000000000000000000000}';
-  assert.equal(digestOf(job), createHash("sha256").update(text).digest("hex").slice(0, 16));
+  assert.equal(digestOf(job as never), createHash("sha256").update(text).digest("hex").slice(0, 16));
 });
 
 const WAITS: Record<string, (run: Run, echo: () => Promise<unknown>) => Promise<unknown>> = {

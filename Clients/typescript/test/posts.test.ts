@@ -57,7 +57,7 @@ test("a workflow's post or signal outside a step is refused, and holds the job u
   assert.match(held?.reason ?? "", /^a post outside a step/);
   assert.deepEqual([failures, await app.count({ board: "mail" })], [0, 0]);
   assert.deepEqual(await app.check(), [{ uuid: job.uuid, name: "order", reason: held?.reason }]);
-  deploy((run) => run.step("mail", async () => (await mail.post()).uuid));
+  deploy((run) => run.step("mail", () => mail.post()));
   while ((await job.get()).state === "UNCLAIMED") await board.runUntilIdle({ idle: 100 });
   assert.deepEqual([await job.result(now), await app.count({ board: "mail" })], [null, 1]);
 });

@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { createServer as createPlainServer } from "node:http";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -53,6 +54,38 @@ describe("programs", () => {
       worker.child.kill();
     }
     assert.match((await worker).stdout, /^charged \S+\n$/);
+  });
+
+  test("neither calls nor heartbeats go to HTTP_PROXY", async () => {
+    const proxied: unknown[] = [];
+    const done = join(folder, "direct");
+    const proxy = createPlainServer(({ url }, response) => proxied.push(url) && response.end("{}"));
+    const direct = createPlainServer((_, response) => response.end("{}", () => writeFileSync(done, "")));
+    try {
+      const variables = { HTTP_PROXY: `http://${await listen(proxy)}`, NO_PROXY: "", no_proxy: "" };
+      const post = 'import("jobboard").then(({ App }) => new App().post("mail", "x".repeat(500_000)))';
+      writeFileSync(built("proxied.mjs"), post);
+      await start(built("proxied.mjs"), [], { ...variables, JOBBOARD_URL: node.url });
+      await start(built("Clients/typescript/test/programs/blocked.js"), [done], {
+        ...variables,
+        JOBBOARD_URL: await listen(direct),
+      });
+      assert.deepEqual(proxied, []);
+    } finally {
+      [proxy, direct].forEach(shut);
+    }
+  });
+
+  test("on Deno, a worker needs only the manual's flags", { skip: runtime !== "deno" }, async () => {
+    const [program, log] = [built("idle.mjs"), join(folder, "permissions")];
+    const work = 'const app = new App(); app.task("mail", () => {}); await app.work({ signal: AbortSignal.timeout(1000) });';
+    writeFileSync(program, `import { App } from "jobboard"; ${work}`);
+    // Without a terminal it asks no question, but it lists each permission that it checks.
+    await execute("deno", ["run", "--allow-net", "--allow-env", program], {
+      JOBBOARD_URL: node.url,
+      DENO_AUDIT_PERMISSIONS: log,
+    });
+    assert.deepEqual([...new Set(readFileSync(log, "utf8").match(/(?<="permission":")\w+/g))].sort(), ["env", "net"]);
   });
 
   test("CommonJS can require the package", async () => {

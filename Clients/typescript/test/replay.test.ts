@@ -6,12 +6,13 @@ import { test } from "node:test";
 import { JobboardError } from "jobboard";
 import type { WireSignal, WireStep } from "#internal/net/wire.js";
 import { digestOfText } from "#internal/values/digest.js";
+import { digestOf, fingerprintOf } from "#internal/workflow/core/children.js";
 import { called, type Member, timed } from "#internal/workflow/core/members.js";
 import { Mismatch } from "#internal/workflow/core/mismatches.js";
 import type { Plan } from "#internal/workflow/core/planner.js";
 import { Replay } from "#internal/workflow/core/replay.js";
 import { storedError } from "#internal/workflow/core/step-errors.js";
-import type { NewStep } from "#internal/workflow/core/steps.js";
+import { isMark, type NewStep } from "#internal/workflow/core/steps.js";
 import type { Turn } from "#internal/workflow/core/turn-queue.js";
 
 type Options = Record<string, string | undefined>;
@@ -43,11 +44,22 @@ function parsed(event: string): [verb: string, words: string[], options: Options
 
 const time = (seconds: number) => new Date(1000 * seconds).toISOString();
 const valueIn = ({ value = "null" }: Options): unknown => JSON.parse(value);
-const child = (job: string) => called({ digest: () => job, board: () => "b", text: () => "{}", detach: undefined });
 const lasting = (kind: string, ms?: string, signal?: string) => timed(kind, () => (ms ? { ms: Number(ms) } : {}), signal);
 
+function jobOf(word: string): { name: string; details: string } {
+  const start = word.indexOf("{");
+  return start < 0
+    ? { name: "child", details: JSON.stringify(word) }
+    : { name: word.slice(0, start), details: word.slice(start) };
+}
+
+function child(word: string): Member {
+  const hashes = { digest: () => digestOf(jobOf(word)), fingerprint: () => fingerprintOf(jobOf(word)) };
+  return called({ ...hashes, board: () => "b", text: () => "{}", detach: undefined });
+}
+
 function memberOf(word: string): Member {
-  const [kind = "", what = ""] = word.split(":");
+  const [kind = "", what = ""] = word.split(/:(.*)/);
   return kind === "child" ? child(what) : kind === "sleep" ? lasting(kind, what) : lasting(kind, undefined, what);
 }
 
@@ -55,10 +67,16 @@ function replayOf(claim: Case): Replay {
   const isUnordered = claim.some(({ event }) => event === "unordered");
   const steps: WireStep[] = [];
   const signals: WireSignal[] = [];
+  const marks = new Map<string, WireStep>();
   for (const [verb, [name = "", kind, state = ""], options] of claim.map(({ event }) => parsed(event))) {
     if (verb === "inbox") signals.push({ name, value: valueIn(options) } as WireSignal);
     if (verb !== "has") continue;
     const began = Number(options.began ?? steps.length + 1);
+    const digest = options.job && digestOf(jobOf(options.job));
+    if (digest && options.checked) {
+      const mark = { name: `$retry#parts:#calls:${digest}`, value: { [digest]: fingerprintOf(jobOf(options.job as string)) } };
+      marks.set(digest, { ...mark, kind: "value", state: "done", started_on: time(0), ended_on: time(0) });
+    }
     steps.push({
       ...({ name, kind, state } as WireStep),
       value: valueIn(options),
@@ -66,12 +84,14 @@ function replayOf(claim: Case): Replay {
       ended_on: state === "pending" || state === "reopened" ? null : time(Number(options.ended ?? began + 0.5)),
       until: options.ms && time(began + Number(options.ms) / 1000),
       signal: kind === "signal" ? (options.signal ?? name.split("#")[0]) : null,
-      digest: options.job ?? (options.after && digestOfText(options.after)),
+      digest: digest ?? (options.after && digestOfText(options.after)),
       race: options.race ? Number(options.race) : null,
       attempt_of: options.of,
+      duration_ms: name?.startsWith("$version:") ? (options.old ? 1 : 2) : null,
       handled: options.handled === "yes",
     });
   }
+  steps.unshift(...marks.values());
   const settled = isUnordered ? [] : steps.filter((step) => step.ended_on && step.state !== "withdrawn");
   settled.sort((a, b) => Date.parse(a.ended_on ?? "") - Date.parse(b.ended_on ?? ""));
   for (const [index, step] of settled.entries()) step.order = index + 1;
@@ -82,20 +102,23 @@ function replayOf(claim: Case): Replay {
 class Player {
   readonly #replay: Replay;
   readonly #running = new Set<string>();
-  /** The name of each race, and the number of its members. */
-  readonly #races = new Map<Plan, [string, number]>();
+  readonly #inner = new Set<string>();
+  readonly #showsMarks: boolean;
   readonly #noted: string[] = [];
+  /** As in the shell, the core is asked for each version once. */
+  readonly #versions = new Map<string, ReturnType<Replay["version"]>>();
   #isStopping = false;
   /** How far the handler had come when it began its branches. */
   #fork: number | undefined;
 
-  constructor(replay: Replay) {
+  constructor(replay: Replay, showsMarks: boolean) {
+    this.#showsMarks = showsMarks;
     this.#replay = replay;
   }
 
   /** The shared cases expect a mismatch at its request, and not only when the run ends. */
   play(event: string, isShared: boolean): string[] {
-    const { turns, warnings } = this.#replay;
+    const { turns, planner } = this.#replay;
     try {
       this.#tell(...parsed(event));
       while (!turns.isEmpty) turns.next()?.();
@@ -105,17 +128,19 @@ class Player {
       else if (error instanceof Mismatch) this.#replay.hold ??= error.message;
       else this.#noted.push(`refuse ${reason ?? assert.fail(error as Error)}`);
     }
-    return [...this.#noted.splice(0), ...warnings.splice(0).map(({ subject }) => `warn ${subject}`)].sort();
+    return [...this.#noted.splice(0), ...planner.warnings.splice(0).map(({ subject }) => `warn ${subject}`)].sort();
   }
 
   #tell(verb: string, [name = "", ...words]: string[], options: Options): void {
     const replay = this.#replay;
     const { planner, journal } = replay;
     const facts = { now: 0, hasOtherBranches: this.#running.size > 0 || replay.hasWaits, skipped: {} };
+    if (options.inside) this.#inner.add(name);
     if (verb === "step") this.#step(name, words);
+    else if (verb === "return") this.#noted.push(replay.returned() ? `hold ${replay.hold}` : "consume");
     else if (verb === "stop") this.#isStopping = true;
     else if (verb === "attempt_failed") {
-      replay.attempts.fail(name, { error: storedError(new Error("own")), duration: 1, delay: undefined }, 0);
+      replay.attempts.fail(name, { error: storedError(new Error("own"), false), duration: 1, delay: undefined }, 0);
       this.#running.delete(name);
       this.#attempt(name);
     } else if (verb === "returned" || verb === "raised" || verb === "refused") this.#end(verb, name, valueIn(options));
@@ -125,11 +150,8 @@ class Player {
       this.#advance(ask(false) ?? (ask(true) as Plan));
     } else if (verb === "call") this.#advance(planner.call((at) => (at === 0 ? name : undefined), words.map(child), facts));
     else if (verb === "call_all") this.#advance(planner.call((at) => `${name}[${at}]`, words.map(child), facts, name));
-    else if (verb === "first") {
-      const plan = planner.first(name, words.map(memberOf), facts);
-      this.#races.set(plan, [name, words.length]);
-      this.#advance(plan);
-    } else if (verb === "version") this.#version(name);
+    else if (verb === "first") this.#advance(planner.first(name, words.map(memberOf), facts));
+    else if (verb === "version") this.#version(name);
     else if (verb === "settled") {
       journal.settle({ ...journal.recorded(name), state: words[0], value: valueIn(options) } as WireStep);
       this.#record([]);
@@ -148,7 +170,7 @@ class Player {
   }
 
   #step(name: string, words: string[]): void {
-    const answer = this.#replay.step(name, words.includes("late"));
+    const answer = this.#replay.step(name, words.includes("late"), this.#inner.has(name));
     if (answer.kind === "replay") this.#give([name], answer.turn, () => [this.#replay.replayed(answer.step)]);
     else if (answer.kind === "run") this.#attempt(name);
     else this.#noted.push(`${answer.kind === "defer" ? "wait" : "postpone"} ${name}`);
@@ -160,6 +182,7 @@ class Player {
     if (pause) this.#advance(pause);
     if (pause || !this.#replay.mayBegin(this.#isStopping)) return;
     if (journal.raised.size > 0 && attempts.count(name) === 0) this.#noted.push(`handled ${[...journal.raised].join(" ")}`);
+    this.#record(this.#replay.marksBefore(name, this.#inner.has(name)));
     this.#running.add(name);
     this.#noted.push(`run ${name}`);
   }
@@ -170,7 +193,7 @@ class Player {
     const step = refusal
       ? replay.unrecorded(name, refusal)
       : replay.record(name, verb === "raised" ? "error" : "value", value).step;
-    if (step) this.#record([step]);
+    if (step) this.#record([...(this.#inner.has(name) ? replay.innerMark(name, verb === "raised") : []), step]);
     this.#running.delete(name);
     replay.ended(name);
     if (refusal) throw refusal;
@@ -178,28 +201,28 @@ class Player {
 
   #version(given: string): void {
     const replay = this.#replay;
-    let { name, isNew } = replay.version(given);
+    let { name, isNew } = this.#versions.get(given) ?? replay.version(given);
     if (isNew === undefined) {
       const question = replay.decideVersion(name);
       let next = question.next();
       while (!next.done) next = question.next();
       isNew = next.value;
-      this.#record([replay.record(name, "value", isNew).step]);
+      this.#record([...(this.#inner.has(given) ? replay.innerMark(name) : []), replay.record(name, "value", isNew).step]);
     }
+    this.#versions.set(given, { name, isNew });
     this.#give([name], replay.turnOfVersion(name, isNew), () => [isNew]);
   }
 
   #advance(plan: Plan): void {
     const answer = this.#replay.advance(plan);
-    if (answer === "record") this.#record(plan.missing);
+    if (answer === "record") this.#record(this.#replay.stepsOf([plan]));
     if (answer === "wait") this.#noted.push(`wait ${plan.names.join(" ")}`);
     else this.#resume(plan);
   }
 
   #resume(plan: Plan): void {
     const replay = this.#replay;
-    const race = this.#races.get(plan);
-    const index = race && replay.winnerOf(race[0], plan, race[1]);
+    const index = plan.kind === "race" ? replay.winnerOf(plan) : undefined;
     const values = () =>
       replay.outcome(plan).map(({ name, kind, value }) => {
         if (kind === "signal") replay.journal.receipts.add(name);
@@ -214,7 +237,7 @@ class Player {
       try {
         const values = outcome().flatMap((value) => (value === null ? [] : JSON.stringify(value)));
         const words = [...names, index !== undefined && `index=${index}`, values.length > 0 && `value=${values}`];
-        this.#noted.push(`replay ${words.filter(Boolean).join(" ")}`);
+        this.#noted.push(["replay", ...words].filter(Boolean).join(" "));
       } catch (error) {
         const kind = ERRORS[(error as JobboardError).code];
         if (!kind) throw error;
@@ -228,7 +251,10 @@ class Player {
   #record(steps: readonly NewStep[]): void {
     const { journal } = this.#replay;
     for (const { name, kind, value } of steps.map(({ text }) => JSON.parse(text))) {
-      this.#noted.push(`record ${name} ${kind}${kind === "value" ? ` value=${JSON.stringify(value)}` : ""}`);
+      if (!isMark({ name }))
+        this.#noted.push(`record ${name} ${kind}${kind === "value" ? ` value=${JSON.stringify(value)}` : ""}`);
+      else if (this.#showsMarks)
+        this.#noted.push(value === true ? `mark ${name}` : `mark $retry#parts:#calls value=${Object.values(value)}`);
     }
     for (const { name, handled } of steps) if (handled) this.#noted.push(`handled ${handled.join(" ")} with ${name}`);
     journal.add(steps);
@@ -266,8 +292,11 @@ test("each difference replaces a shared case with another, and no case of our ow
 
 for (const [title, lines] of new Map([...shared, ...differences, ...own])) {
   test(title, () => {
-    const start = lines.findIndex(({ event }) => !/^(unrecorded errors$|unordered$|(has|inbox) )/.test(event));
-    const player = new Player(replayOf(lines.slice(0, start)));
+    const start = lines.findIndex(({ event }) => !/^(unrecorded errors$|unordered$|show marks$|(has|inbox) )/.test(event));
+    const player = new Player(
+      replayOf(lines.slice(0, start)),
+      lines.some(({ event }) => event === "show marks"),
+    );
     for (const { event, expected } of lines.slice(start)) {
       // The reasons differ between the libraries, so the shared cases have none.
       const isShared = shared.has(title);

@@ -30,6 +30,28 @@ test("a task whose large outcome meets a quota runs once, and holds up no other 
   }
 });
 
+test("an outcome that meets a quota and that no step can hold trashes its job, instead of being dropped", async () => {
+  const { app, board, said } = setUp();
+  const task = app.task("fan", (_, run) => {
+    for (const letter of "abc") run.followUp(app.job("leaf", letter.repeat(400_000)));
+  });
+  const job = await task.post();
+  await ask(`${board.name}/set`, { max_jobs: 2 });
+  const stop = new AbortController();
+  await Promise.all([app.work({ signal: stop.signal }), said(/refused the outcome/).then(() => stop.abort())]);
+  await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", /the task has run, but the cluster refused/));
+});
+
+test("one follow-up too many is refused at once, and not after the work", async () => {
+  const { app, board } = setUp();
+  const task = app.task("fan", (_, run) => {
+    for (;;) run.followUp(app.job("leaf"));
+  });
+  const job = await task.post();
+  await board.runUntilIdle();
+  await assert.rejects(job.result({ timeout: 0 }), hasCode("job_failed", /can have 4096 follow-ups/));
+});
+
 test("a handler takes only the attempt that trashes its job for the last, although steps reset the default limit", async () => {
   const { app, board, warnings } = setUp();
   const refunds: number[] = [];
@@ -88,18 +110,6 @@ test("a step that returns a Response says what to return, and how to repeat it",
   await ask(`${pathOf(job)}/restore-steps`, { from_step: "hook" });
   await board.runUntilIdle();
   assert.equal(await job.result({ timeout: 0 }), 200);
-});
-
-test("the follow-up beyond the limit warns when it is added", async () => {
-  const { app, board, warnings } = setUp();
-  const counts: number[] = [];
-  const task = app.task("fan", { maxFailures: 1 }, (_, run) => {
-    while (counts.length < 4098) counts.push(run.followUp(app.job("leaf")) ?? warnings.length);
-    throw new Error("enough");
-  });
-  await task.post();
-  await board.runUntilIdle();
-  assert.deepEqual(counts.slice(-3), [0, 1, 1]);
 });
 
 test("a handler that stops its worker keeps the other jobs of its claim from starting", async () => {

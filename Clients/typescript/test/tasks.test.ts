@@ -232,11 +232,11 @@ describe("on a test node", () => {
     assert.match(warnings.join(), /nothing was posted/);
   });
 
-  test("a missing await is reported", async () => {
+  test("a branch that is left behind is reported", async () => {
     const warnings: string[] = [];
     const { app, board } = setUp({ logger: { ...quiet, warn: (text) => warnings.push(text) } });
     const task = app.task("hasty", (_, run) => {
-      void run.step("failing", () => run.progress(1).then(() => assert.fail("boom")));
+      void run.step("failing", () => run.progress(1).then(() => assert.fail("boom"))).catch(() => {});
       void run.step("first", () => 1).then(() => run.step("second", () => 2));
       void run.waitFor("approval");
     });

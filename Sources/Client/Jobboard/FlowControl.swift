@@ -17,7 +17,9 @@ public struct FlowControl: Sendable {
         board: String, send: @escaping @Sendable (Command) async throws(JobboardError) -> Outcome,
         read: @escaping @Sendable (FlowQuery) async throws(JobboardError) -> FlowAnswer
     ) {
-        (self.board, self.send, self.read) = (board, send, read)
+        self.board = board
+        self.send = send
+        self.read = read
     }
 
     private func write(_ command: FlowCommand) async throws(JobboardError) -> Outcome {

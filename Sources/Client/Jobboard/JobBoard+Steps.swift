@@ -21,7 +21,8 @@ extension JobBoard {
 
     /// All steps of a job, in the order in which they were recorded; see `stepsPage`.
     public func steps(of id: JobID, board: String? = nil) async throws(JobboardError) -> [JobStep] {
-        var (steps, next) = ([JobStep](), Int?.some(0))
+        var steps = [JobStep]()
+        var next = Int?.some(0)
         while let offset = next {
             let page = try await stepsPage(of: id, from: offset, limit: 1000, board: board, timeout: nil)
             steps += page.steps

@@ -127,6 +127,28 @@ public protocol JobBoard: Sendable {
         of id: JobID, from offset: Int, limit: Int, board: String?, timeout: Duration?
     ) async throws(JobboardError) -> StepsPage
 
+    /// Sends a signal to the job that holds this job's key, or else posts the job with the signal, in one atomic step.
+    /// - Parameter request: makes the signal a request with this id.
+    /// - Throws: the errors of a post and of a signal.
+    @discardableResult
+    func post(
+        _ job: NewJob, withSignal name: String, json: [UInt8], request: String?, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> PostedJob
+    /// Sends a signal that wants an answer, without waiting for that. A repeat with the same id has no effect.
+    /// - Throws: the errors of a signal; `duplicate` if another request has the id.
+    @discardableResult
+    func signal(
+        _ target: SignalTarget, _ name: String, json: [UInt8], request: String, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> Job
+    /// Waits up to `limit` until a request to a job is no longer pending.
+    /// - Throws: `not_found` if the request was never made, or is forgotten; `unsupported`.
+    func status(ofRequest id: String, board: String?, within limit: Duration) async throws(JobboardError) -> RequestStatus
+    /// One page of what a job has emitted after a position. If there is nothing, waits up to `wait` for an entry.
+    /// - Throws: `not_found`, `unsupported`.
+    func outputPage(
+        of id: JobID, topic: String?, after position: UInt64, limit: Int, wait: Duration, board: String?
+    ) async throws(JobboardError) -> OutputPage
+
     /// One page of a job's parents, in any state: the jobs of its `after` in order, then those of its `afterGroup` in posting
     /// order. A follow-up without dependencies has the job that posted it.
     /// - Parameter cursor: from the previous page; empty for the first.

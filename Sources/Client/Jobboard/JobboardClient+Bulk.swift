@@ -6,8 +6,8 @@ extension JobboardClient {
     /// Begins to change all jobs that match a filter, and returns at once.
     ///
     /// Each job is changed at most once. Claimed jobs are never touched, and neither are jobs that are posted after the call.
-    /// `restore` and `retry` also restore cancelled jobs, whose `lastFailure` is "cancelled". To get the warnings and refusals
-    /// of single jobs, call `previewBulk` first.
+    /// `restore` and `retry` leave cancelled jobs, and those whose outcome is unknown, unless the filter has
+    /// `failure~cancelled` or `failure~unknown`. To get the warnings and refusals of single jobs, call `previewBulk` first.
     ///
     ///     var retry = BulkRequest(board: "mail", filter: try JobFilter("failure~timeout"), action: .retry)
     ///     retry.rate = 50
@@ -122,7 +122,8 @@ extension JobboardClient {
         case .trash, .set: totalTime = .milliseconds(100)
         case .restore, .retry, .purge: totalTime = time
         }
-        let (start, limit) = (ContinuousClock.now, request.limit ?? .max)
+        let start = ContinuousClock.now
+        let limit = request.limit ?? .max
         let archiveTime: Duration = totalTime.map { $0 / 2 } ?? .milliseconds(500)
         // Without a leader, the start is going to wait for a whole timeout too.
         let timeout = configuration.timeouts.call / 5

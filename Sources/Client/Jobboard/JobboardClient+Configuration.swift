@@ -106,7 +106,8 @@ extension JobboardClient.Configuration {
         configuration.handshakeTimeout = max(1, timeouts.connect.clampedNanoseconds)
         configuration.backoff = backoff
         configuration.cluster = cluster ?? ""
-        (configuration.followsLeader, configuration.learnsNodes) = (followsLeader, learnsNodes)
+        configuration.followsLeader = followsLeader
+        configuration.learnsNodes = learnsNodes
         configuration.relaysTo = relaysTo
         configuration.inquiresEarly = host != .application
         configuration.hasManyCallers = host == .gateway

@@ -24,7 +24,8 @@ extension JobboardClient {
         guard limit > 0 else { throw JobboardError(.invalidArgument, "limit must be at least 1") }
         var query = HistoryQuery(board: board ?? self.board, job: id, limit: 0)
         var newestFirst: [JobEvent] = []
-        var (bytes, mayBeOutdated) = (0, false)
+        var bytes = 0
+        var mayBeOutdated = false
         while true {
             query.limit = UInt32(clamping: limit - newestFirst.count)
             guard case .history(let page) = try await read(.history(query), consistency, timeout) else {

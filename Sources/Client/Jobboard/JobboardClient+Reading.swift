@@ -1,4 +1,5 @@
 public import BoardRules
+import Logging
 package import WireFormat
 
 extension JobboardClient {
@@ -68,9 +69,17 @@ extension JobboardClient {
     }
 
     /// The jobs that match a query, fetched page by page.
+    ///
+    /// A search of details logs a warning with the number of jobs whose details it can't read; `page(of:)` returns that number.
     /// - Parameter query: its `limit` is the size of a page, not of the listing.
     public func jobs(matching query: JobsQuery, consistency: ReadConsistency = .linearizable) -> JobSequence {
-        JobSequence(query) { page throws(JobboardError) in try await self.page(of: page, consistency: consistency) }
+        JobSequence(query) { query throws(JobboardError) in
+            let page = try await self.page(of: query, consistency: consistency)
+            if page.unreadable > 0 {
+                self.logger?.warning("the search has skipped jobs whose details can't be read: \(page.unreadable)")
+            }
+            return page
+        }
     }
 
     /// One page of a board's jobs, by priority and then posting order.

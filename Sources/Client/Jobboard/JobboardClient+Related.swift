@@ -47,7 +47,9 @@ extension JobboardClient {
         let reply = await withTaskGroup(of: Reply.self, returning: Reply.self) { group in
             for node in nodes { group.addTask { await self.ask(node: node, work, for: self.caller, timeout: limit) } }
             defer { group.cancelAll() }
-            var (best, isSilent, isDenied) = (miss.settled, false, false)
+            var best = miss.settled
+            var isSilent = false
+            var isDenied = false
             while let reply = await group.next() {
                 guard case .failed(let error) = reply, error.code != .cancelled else { return reply }
                 isSilent = isSilent || error.code != .notFound

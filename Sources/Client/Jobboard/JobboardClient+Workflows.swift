@@ -11,10 +11,16 @@ public struct StepsPage: Sendable, Equatable {
     public let total: Int
 
     /// A page for your own implementation of `JobBoard`.
-    public init(steps: [JobStep], next: Int?, total: Int) { (self.steps, self.next, self.total) = (steps, next, total) }
+    public init(steps: [JobStep], next: Int?, total: Int) {
+        self.steps = steps
+        self.next = next
+        self.total = total
+    }
 
     package init(_ page: RelatedJobs) {
-        (steps, next, total) = (page.jobs.first?.steps ?? [], page.cursor.flatMap { Int($0) }, page.total ?? 0)
+        steps = page.jobs.first?.steps ?? []
+        next = page.cursor.flatMap { Int($0) }
+        total = page.total ?? 0
     }
 }
 
@@ -55,12 +61,18 @@ extension JobboardClient {
         do throws(JobboardError) {
             return try await change(.workflow(.signal(board: board, to: target, name: name, value: json)), timeout: timeout)
         } catch {
-            // The rules don't see the jobs that are only on disk.
-            guard error.code == .notFound, case .job(let id) = target,
-                (try? await job(id, board: board, timeout: timeout))?.state == .complete
-            else { throw error }
-            throw StoredRefusal(.signalComplete, ["\(id)"]).error
+            throw await refusal(error, ofSignalTo: target, board: board, timeout: timeout)
         }
+    }
+
+    /// The rules don't see the jobs that are only on disk.
+    func refusal(_ error: JobboardError, ofSignalTo target: SignalTarget, board: String, timeout: Duration?) async
+        -> JobboardError
+    {
+        guard error.code == .notFound, case .job(let id) = target,
+            (try? await job(id, board: board, timeout: timeout))?.state == .complete
+        else { return error }
+        return StoredRefusal(.signalComplete, ["\(id)"]).error
     }
 
     /// Puts a job from the trash back on the board, and says what becomes of its steps. A job whose `onTrash` has fired can only

@@ -34,6 +34,7 @@ public final class JobboardClient: Sendable {
     private let defaultTimeout: Int64
     private let transport: ClientTransport
     private let outbox: Outbox
+    let logger: Logger?
     let connection: ConnectionFlag
     private let watches: NIOLockedValueBox<WatchRegister>
     /// The client that this one was derived from, and shares everything with.
@@ -68,10 +69,12 @@ public final class JobboardClient: Sendable {
             throw JobboardError(.invalidArgument, "a token is sent only over TLS, which is not configured")
         }
         let logger = logger ?? Logger(label: "jobboard.client", factory: { _ in SwiftLogNoOpLogHandler() })
-        self.init(configuration, over: .sockets(on: eventLoopGroup, ClusterGuard(configuration, logger: logger), logger: logger))
+        let clusterGuard = ClusterGuard(configuration, logger: logger)
+        self.init(configuration, over: .sockets(on: eventLoopGroup, clusterGuard, logger: logger), logger: logger)
     }
 
-    package init(_ configuration: Configuration, over transport: ClientTransport) {
+    package init(_ configuration: Configuration, over transport: ClientTransport, logger: Logger? = nil) {
+        self.logger = logger
         self.configuration = configuration
         self.transport = transport
         defaultTimeout = configuration.timeouts.call.clampedNanoseconds
@@ -92,9 +95,13 @@ public final class JobboardClient: Sendable {
     ) {
         self.caller = caller ?? origin.caller
         self.stepSupport = stepSupport ?? origin.stepSupport
-        (configuration, transport, outbox) = (origin.configuration, origin.transport, origin.outbox)
-        (connection, watches) = (origin.connection, origin.watches)
+        configuration = origin.configuration
+        transport = origin.transport
+        outbox = origin.outbox
+        connection = origin.connection
+        watches = origin.watches
         self.origin = origin
+        logger = origin.logger
         defaultTimeout = origin.defaultTimeout
         self.idempotencyKey = idempotencyKey
         self.onReplay = onReplay
@@ -176,7 +183,8 @@ public final class JobboardClient: Sendable {
         }
         var configuration = configuration
         configuration.endpoints = [endpoint]
-        (configuration.followsLeader, configuration.learnsNodes) = (false, false)
+        configuration.followsLeader = false
+        configuration.learnsNodes = false
         configuration.relaysTo = leader
         return JobboardClient(configuration, over: transport)
     }

@@ -15,6 +15,8 @@ struct InMemoryState: Sendable {
             case claim(ClaimNext)
             /// Waits until this board has a claimable job.
             case claimable(String)
+            /// Waits until this is true, and gets no job.
+            case condition(@Sendable (BoardMachine) -> Bool)
         }
 
         var ticket: UInt64
@@ -37,7 +39,14 @@ struct InMemoryState: Sendable {
         var continuation: AsyncThrowingStream<JobEvent, any Error>.Continuation
     }
 
-    private var machine = BoardMachine(limits: .withoutFiles)
+    private static var limits: BoardLimits {
+        var limits = BoardLimits.withoutFiles
+        // A job beyond its rate would wait for a clock that stands still.
+        limits.outputBytesPerSecond = .max
+        return limits
+    }
+
+    private var machine = BoardMachine(limits: Self.limits)
     private var planner = SchedulePlanner(timeZoneFile: systemTimeZoneFile)
     private var now: Duration
     /// How far the board's date is ahead of the clock.
@@ -111,7 +120,8 @@ struct InMemoryState: Sendable {
     }
 
     private mutating func fireSchedules() {
-        var (steps, planner) = ([ScheduleStep](), planner)
+        var steps = [ScheduleStep]()
+        var planner = planner
         machine.forEachSchedule(dueBy: machine.now) { board, status in
             // The planner has accepted the timing before, and keeps its time zone.
             if let step = try? planner.step(of: status, on: board, at: machine.now) { steps.append(step) }
@@ -278,7 +288,9 @@ struct InMemoryState: Sendable {
             switch waiting.query {
             case .claim(let want):
                 switch apply(.claimNext(want)) {
-                case .claimed(let claimed): (jobs, isOver) = (claimed, !claimed.isEmpty)
+                case .claimed(let claimed):
+                    jobs = claimed
+                    isOver = !claimed.isEmpty
                 case .refused(let error):
                     decided.append { waiting.answer(.failure(error.reworded)) }
                     continue
@@ -288,6 +300,9 @@ struct InMemoryState: Sendable {
                 // The caller only learns whether there is a job, so any job will do for the answer.
                 isOver = machine.claimableCount(board: board) > 0
                 jobs = isOver ? firstUnclaimed(on: board) : []
+            case .condition(let isMet):
+                isOver = isMet(machine)
+                jobs = []
             }
             if isOver || waiting.deadline <= now {
                 decided.append { waiting.answer(.success(jobs)) }

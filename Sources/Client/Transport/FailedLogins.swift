@@ -17,7 +17,11 @@ package struct FailedLogins<Address: Hashable> {
 
     /// Returns how long to delay the refusal.
     package mutating func add(from address: Address, at now: NIODeadline) -> TimeAmount? {
-        if now >= windowEnd { (counts, recent, windowEnd) = ([:], 0, now + .seconds(Int64(SecurityLimits.failedLoginSeconds))) }
+        if now >= windowEnd {
+            counts = [:]
+            recent = 0
+            windowEnd = now + .seconds(Int64(SecurityLimits.failedLoginSeconds))
+        }
         recent += 1
         // Addresses that don't fit into the table are treated as over the limit.
         if counts.count < 4096 || counts[address] != nil { counts[address, default: 0] += 1 }

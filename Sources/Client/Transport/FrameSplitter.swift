@@ -20,7 +20,7 @@ package struct FrameSplitter {
     package var capacity: Int { buffer.storageCapacity }
 
     /// What has been received and not returned is HTTP.
-    package var holdsHTTP: Bool { MisdirectedHTTP.begins(buffer) }
+    package var beginsWithHTTP: Bool { MisdirectedHTTP.begins(buffer) }
 
     package mutating func append(_ bytes: inout ByteBuffer) {
         guard buffer.readableBytes > 0 else { return swap(&buffer, &bytes) }

@@ -12,11 +12,13 @@ struct CertificateChain {
 
     /// `now`: in seconds since 1970. Of several authorities with one name, a valid one is preferred.
     init(_ own: File, authorities: File?, now: Int) {
-        (ownPath, authorityPath) = (own.path, authorities?.path ?? "")
+        ownPath = own.path
+        authorityPath = authorities?.path ?? ""
         func read(_ file: File?) -> [(facts: CertificateFacts, path: String)] {
             (file?.certificates ?? []).compactMap(CertificateFacts.init).map { ($0, file?.path ?? "") }
         }
-        let (presented, trusted) = (read(own), read(authorities))
+        let presented = read(own)
+        let trusted = read(authorities)
         var next = presented.first
         while let link = next, links.count < 16 {
             links.append(link)

@@ -27,7 +27,9 @@ struct CertificateFacts {
         // After the optional version: serial number, algorithm, issuer, validity, subject, key.
         let fields = Array(Self.elements(signed.content).drop { $0.tag == 0xa0 })
         guard fields.count >= 6, let algorithm = Self.elements(fields[5].content).first else { return nil }
-        (self.certificate, issuer, subject) = (certificate, fields[2].content, fields[4].content)
+        self.certificate = certificate
+        issuer = fields[2].content
+        subject = fields[4].content
         keyAlgorithm = Self.elements(algorithm.content).map(\.content)
         let list = fields.first { $0.tag == 0xa3 }.flatMap { Self.elements($0.content).first }
         for item in Self.elements(list?.content ?? []) {
@@ -64,7 +66,8 @@ struct CertificateFacts {
 
     /// The DER elements that follow each other in these bytes, up to the first malformed one.
     private static func elements(_ bytes: ArraySlice<UInt8>) -> [Element] {
-        var (rest, found) = (bytes, [Element]())
+        var rest = bytes
+        var found = [Element]()
         while let tag = rest.popFirst(), let first = rest.popFirst() {
             let digits = first < 0x80 ? 0 : Int(first & 0x7f)
             guard digits <= 3 else { break }

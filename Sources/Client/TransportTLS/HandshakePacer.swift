@@ -17,7 +17,8 @@ package final class HandshakePacer: @unchecked Sendable {
     /// `congested`: told when to stop accepting connections, and when to go on. They are better off in the system's backlog,
     /// where they push no other handshake out.
     package init(loop: any EventLoop, congested: @escaping (Bool) -> Void = { _ in }) {
-        (self.loop, self.congested) = (loop, congested)
+        self.loop = loop
+        self.congested = congested
     }
 
     func run(_ step: @escaping () -> Bool) {

@@ -5,7 +5,10 @@ package struct NodeName: Sendable {
     package let cluster: String
     package let id: UInt64
 
-    package init(cluster: String, id: UInt64) { (self.cluster, self.id) = (cluster, id) }
+    package init(cluster: String, id: UInt64) {
+        self.cluster = cluster
+        self.id = id
+    }
 
     package var uri: String { prefix + "\(id)" }
 

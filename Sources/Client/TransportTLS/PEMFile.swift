@@ -10,7 +10,8 @@ package struct PEMFile: Sendable {
 
     package init(_ path: String, _ text: [UInt8]) {
         // BoringSSL does not take a lone CR for a line end.
-        (self.path, self.text) = (path, text.contains(0x0a) ? text : text.map { $0 == 0x0d ? 0x0a : $0 })
+        self.path = path
+        self.text = text.contains(0x0a) ? text : text.map { $0 == 0x0d ? 0x0a : $0 }
     }
 
     /// At least one.

@@ -6,6 +6,7 @@ package struct Secured: Sendable {
     package let identity: TLSIdentity
 
     package init(nodes: [UInt64], identity: TLSIdentity) {
-        (self.nodes, self.identity) = (nodes, identity)
+        self.nodes = nodes
+        self.identity = identity
     }
 }

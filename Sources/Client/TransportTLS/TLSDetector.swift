@@ -18,7 +18,7 @@ package final class TLSDetector: ChannelInboundHandler {
     private let use: TLSIdentity.Use
     private let identity: () -> TLSIdentity
     private let pacer: HandshakePacer
-    private let holds: (Int) -> Void
+    private let buffers: (Int) -> Void
     private var state = State.undecided
     /// Bytes that wait for the decision or for the pacer.
     private var pending: ByteBuffer?
@@ -26,15 +26,15 @@ package final class TLSDetector: ChannelInboundHandler {
     /// Received since data was last decrypted.
     private var undecrypted = 0
 
-    /// `holds`: told how many received bytes are waiting here or in NIOSSL.
+    /// `buffers`: told how many received bytes are waiting here or in NIOSSL.
     package init(
         for use: TLSIdentity.Use, identity: @escaping () -> TLSIdentity, pacer: HandshakePacer,
-        holds: @escaping (Int) -> Void = { _ in }
+        buffers: @escaping (Int) -> Void = { _ in }
     ) {
         self.use = use
         self.identity = identity
         self.pacer = pacer
-        self.holds = holds
+        self.buffers = buffers
     }
 
     package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -72,7 +72,8 @@ package final class TLSDetector: ChannelInboundHandler {
     package func channelInactive(context: ChannelHandlerContext) {
         // The last message of a failed handshake says why it failed.
         if case .encrypted = state { _ = step(context) }
-        (state, pending) = (.closed, nil)
+        state = .closed
+        pending = nil
         context.fireChannelInactive()
     }
 
@@ -107,7 +108,8 @@ package final class TLSDetector: ChannelInboundHandler {
         context.fireChannelReadComplete()
         guard case .encrypted(let layer) = state else { return }
         if layer.hasDelivered {
-            (undecrypted, layer.hasDelivered) = (0, false)
+            undecrypted = 0
+            layer.hasDelivered = false
         } else {
             // The handlers above have seen nothing, so they won't ask for the rest of the record.
             context.read()
@@ -116,10 +118,13 @@ package final class TLSDetector: ChannelInboundHandler {
     }
 
     private func checkLimit(_ context: ChannelHandlerContext) {
-        holds(undecrypted)
+        buffers(undecrypted)
         // The end of a handshake may wait for the pacer together with the first read of data.
         guard undecrypted > SecurityLimits.undecryptedBytes else { return }
-        if case .encrypted = state, pending != nil { return _ = step(context) }
+        if case .encrypted = state, pending != nil {
+            _ = step(context)
+            return
+        }
         context.fireErrorCaught(TLSFailure("it sent \(undecrypted) bytes of TLS without any data"))
         context.close(promise: nil)
     }

@@ -34,7 +34,8 @@ package final class TLSIdentity: Sendable {
     ///   - node: nil for a gateway on its own, which only serves HTTP.
     ///   - now: in seconds since 1970.
     package init(certificate: PEMFile, key: PEMFile, node: (name: NodeName, authorities: PEMFile)?, now: Int) throws {
-        let (chain, privateKey) = (try certificate.certificates(), try key.key())
+        let chain = try certificate.certificates()
+        let privateKey = try key.key()
         let trusted = try node?.authorities.certificates() ?? []
         try Self.checkDates(of: chain[0], in: certificate.path, now: now)
         if let name = node?.name, !name.ids(in: chain[0]).contains(name.id) {

@@ -20,7 +20,7 @@ final class TLSLayer: ChannelDuplexHandler {
     private let tls: NIOSSLHandler
     private let identity: TLSIdentity?
     private let side: Side
-    private var held: [(data: NIOAny, promise: EventLoopPromise<Void>?)] = []
+    private var deferred: [(data: NIOAny, promise: EventLoopPromise<Void>?)] = []
     private(set) var isSecured = false
     /// Data has been decrypted since `TLSDetector` last reset this.
     var hasDelivered = false
@@ -28,7 +28,9 @@ final class TLSLayer: ChannelDuplexHandler {
     var distrust = "its TLS certificate has expired or is not signed by a trusted authority"
 
     init(_ tls: NIOSSLHandler, identity: TLSIdentity?, side: Side) {
-        (self.tls, self.identity, self.side) = (tls, identity, side)
+        self.tls = tls
+        self.identity = identity
+        self.side = side
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
@@ -41,8 +43,8 @@ final class TLSLayer: ChannelDuplexHandler {
         }
         isSecured = true
         if let identity { context.fireUserInboundEventTriggered(Secured(nodes: nodes, identity: identity)) }
-        let writes = held
-        held = []
+        let writes = deferred
+        deferred = []
         for (data, promise) in writes { write(context: context, data: data, promise: promise) }
         if !writes.isEmpty { context.flush() }
     }
@@ -53,7 +55,7 @@ final class TLSLayer: ChannelDuplexHandler {
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-        guard isSecured else { return held.append((data, promise)) }
+        guard isSecured else { return deferred.append((data, promise)) }
         var rest = unwrapOutboundIn(data)
         while rest.readableBytes > Self.pieceBytes, let piece = rest.readSlice(length: Self.pieceBytes) {
             context.writeAndFlush(wrapOutboundOut(piece), promise: nil)
@@ -62,8 +64,8 @@ final class TLSLayer: ChannelDuplexHandler {
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
-        for (_, promise) in held { promise?.fail(ChannelError.ioOnClosedChannel) }
-        held = []
+        for (_, promise) in deferred { promise?.fail(ChannelError.ioOnClosedChannel) }
+        deferred = []
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {

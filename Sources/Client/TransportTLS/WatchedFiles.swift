@@ -26,7 +26,8 @@ package final class WatchedFiles<Value: Sendable>: Sendable {
     private let refreshing = NIOLock()
 
     package init(read: @escaping @Sendable () throws -> [[UInt8]], make: @escaping @Sendable ([[UInt8]]) throws -> Value) throws {
-        (self.read, self.make) = (read, make)
+        self.read = read
+        self.make = make
         let contents = try read()
         state = NIOLockedValueBox(State(contents: contents, value: try make(contents)))
     }

@@ -12,7 +12,7 @@ extension BoardMachine {
     package var fullestKeyTable: (count: Int, bytes: Int) { idempotencyKeys.fullest }
 
     /// The accounted size of the whole state: jobs in all states, kept outcomes, sessions, entities, idempotency keys,
-    /// bulk operations, boards, groups and schedules.
+    /// bulk operations, boards, groups, schedules, output and requests.
     @inline(__always)
     package var accountedBytes: Int {
         StateCost.empty + slots.bytes + sessions.accountedBytes + owningSessions.bytes + boardCount * StateCost.board
@@ -23,7 +23,7 @@ extension BoardMachine {
     private var flowBytes: Int {
         guard format.has(.flow) else { return 0 }
         return groups.bytes + schedules.bytes + deferred.count * StateCost.deferredWork + batches.bytes + deletions.bytes
-            + archiveBytes
+            + archiveBytes + conversations.ownBytes + conversationBytes
     }
 
     /// Looks at every board. The line between complete and trashed jobs is an estimate, since only their sum is counted.
@@ -39,7 +39,7 @@ extension BoardMachine {
         use[.trashed] = UInt64(trashed + (withLargeDetails ? largeDetailsBytes - large : 0))
         use[.complete] = UInt64(rest - trashed)
         use[.pinned] = UInt64(pinned)
-        use[.other] = UInt64(accountedBytes - slots.bytes)
+        use[.other] = UInt64(accountedBytes - conversationBytes - slots.bytes)
         use.movedResultBytes = UInt64(movedResultBytes)
         let amounts = boards.indices.map { amount(of: use.largest, on: $0, withLargeDetails: withLargeDetails) }
         if let (board, amount) = zip(boards.indices, amounts).max(by: { $0.1 < $1.1 }), amount > 0 {

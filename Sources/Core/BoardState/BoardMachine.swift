@@ -59,9 +59,17 @@ package struct BoardMachine: Sendable {
     var calls = CallIndex()
     var ranked = RankedJobs()
     var setAside = SortedPages<SetAsideJob>()
+    /// Behind a reference, since the machine is copied often.
+    private var storedConversations: ContiguousArray<Conversations> = [Conversations()]
+    var conversations: Conversations {
+        @inline(__always) _read { yield storedConversations[0] }
+        @inline(__always) _modify { yield &storedConversations[0] }
+    }
 
     /// The slots of jobs that became ready in the current block; see `newlyReady`. Not part of the replicated state.
     var newlyReadySlots: [Slot] = []
+    /// Not part of the replicated state: it is empty between commands.
+    var knownRuns = KnownRuns()
     /// The consumed jobs that the node has yet to store on its disk; nil if it stores none. Not part of the replicated state.
     package var finished: [FinishedJob]?
     /// The current block has ordered the events of the purges before this position to be erased. Not part of the replicated
@@ -96,6 +104,10 @@ package struct BoardMachine: Sendable {
         spareSessions(until: time)
         now = max(now, time)
         forgetNewlyReady()
+        if hasNews {
+            conversations.newOutput.removeAll()
+            conversations.newAnswers.removeAll()
+        }
         if !owningSessions.ended.isEmpty { owningSessions.ended = [] }
         if !idempotencyKeys.isEmpty { idempotencyKeys.forgetOld(at: now, limits, most: limits.timersPerBlock) }
         fireTimers(into: &events)
@@ -112,7 +124,7 @@ package struct BoardMachine: Sendable {
         return outcome(of: applied)
     }
 
-    /// The same for a command whose outcome is not needed.
+    /// Applies a command whose outcome is not needed.
     package mutating func replay(_ call: SessionCommand, events: inout [JobEvent]) {
         _ = carryOut(call, ApplyOptions(isChecked: false, answers: false), events: &events)
     }

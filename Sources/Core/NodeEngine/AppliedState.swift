@@ -5,30 +5,30 @@ import WireFormat
 /// The state of all boards after applying the log up to one entry. Tools that read a log offline use it, too.
 package struct AppliedState: Sendable {
     package private(set) var machine: BoardMachine
-    package private(set) var history: EventHistory
+    package private(set) var recentEvents: RecentEvents
     package private(set) var index: LogIndex = 0
     /// The last configuration applied; nil in format 1.
     package private(set) var configuration: Configuration?
     private var events: [JobEvent] = []
-    /// The journal was given the finished jobs before this position.
+    /// The archive was given the finished jobs before this position.
     private var unstored: UInt64 = 0
 
     package init(limits: BoardLimits = BoardLimits(), rememberedEvents: Int = 1) {
         machine = BoardMachine(limits: limits)
-        history = EventHistory(capacity: rememberedEvents)
+        recentEvents = RecentEvents(capacity: rememberedEvents)
     }
 
     /// A state from a snapshot, or from a conversion.
-    package init(machine: BoardMachine, history: EventHistory, index: LogIndex, configuration: Configuration? = nil) {
+    package init(machine: BoardMachine, recentEvents: RecentEvents, index: LogIndex, configuration: Configuration? = nil) {
         self.configuration = configuration
         self.machine = machine
-        self.history = history
+        self.recentEvents = recentEvents
         self.index = index
     }
 
     /// A copy to keep while a snapshot is written; see `BoardMachine.forSaving`.
     package var forSaving: AppliedState {
-        AppliedState(machine: machine.forSaving, history: history, index: index, configuration: configuration)
+        AppliedState(machine: machine.forSaving, recentEvents: recentEvents, index: index, configuration: configuration)
     }
 
     /// The commands in an entry.
@@ -85,8 +85,8 @@ package struct AppliedState: Sendable {
     /// Completes the entry and returns its events.
     package mutating func end(_ entry: Entry) -> [JobEvent] {
         index = entry.index
-        history.append(events)
-        if let position = machine.eventErasure.take() { history.erasePurged(before: position) }
+        recentEvents.append(events)
+        if let position = machine.eventErasure.take() { recentEvents.erasePurged(before: position) }
         return events
     }
 
@@ -95,7 +95,7 @@ package struct AppliedState: Sendable {
         _ generation: UInt64, at index: LogIndex, archivedFrom firsts: [ArchivePart: UInt64] = [:]
     ) {
         machine.beginGeneration(generation, archivedFrom: firsts)
-        history = EventHistory(capacity: 1, nextPosition: machine.lastPosition + 1)
+        recentEvents = RecentEvents(capacity: 1, nextPosition: machine.lastPosition + 1)
         self.index = index
     }
 
@@ -107,39 +107,42 @@ package struct AppliedState: Sendable {
     /// See `BoardMachine.takeReopened`.
     mutating func takeReopened() -> [String] { machine.takeReopened() }
 
-    /// Gives the journal all full pages that it lacks, beginning with what a snapshot contained.
-    package mutating func record(in journal: any EventRecorder) {
-        if machine.hasArchive { journal.beginArchive() }
-        if machine.format.has(.fastChecksums) { journal.useFastChecksums() }
-        if !history.hasJournal { history.beginRecording(at: journal.next) }
-        if machine.finished == nil, journal.storesFinishedJobs { beginStoring() }
-        while let page = history.takePage() { journal.write(page) }
-        for page in takeFinished(atLeast: 1)?.filledParts ?? [] { journal.store(page) }
+    /// Gives the archive all full pages that it lacks, beginning with what a snapshot contained.
+    package mutating func record(in archive: any ArchiveRecorder) {
+        if machine.hasArchive { archive.beginArchive() }
+        if machine.format.has(.fastChecksums) { archive.useFastChecksums() }
+        if !recentEvents.hasJournal { recentEvents.beginRecording(at: archive.next) }
+        if machine.finished == nil, archive.storesFinishedJobs { beginStoring() }
+        while let page = recentEvents.takePage() { archive.write(page) }
+        for page in takeFinished(atLeast: 1)?.filledParts ?? [] { archive.store(page) }
     }
 
-    /// The log is applied. If the journal has later events, they are cut off: the node will apply these entries again. From
+    /// The log is applied. If the archive has later events, they are cut off: the node will apply these entries again. From
     /// format 4 on they stay, since peers may have dropped their copies for them.
-    package mutating func endReplay(into journal: any EventRecorder) {
-        record(in: journal)
+    package mutating func endReplay(into archive: any ArchiveRecorder) {
+        record(in: archive)
         guard !machine.hasArchive else { return }
-        journal.cutFinished(at: history.nextPosition)
-        guard journal.next > history.nextPosition else { return }
-        journal.cut(at: history.nextPosition)
-        history.beginRecording(at: history.nextPosition)
+        archive.cutFinished(at: recentEvents.nextPosition)
+        guard archive.next > recentEvents.nextPosition else { return }
+        archive.cut(at: recentEvents.nextPosition)
+        recentEvents.beginRecording(at: recentEvents.nextPosition)
     }
 
-    /// Gives the journal all that it lacks, and lets go of it. No entry may follow.
-    package mutating func endRecording(in journal: any EventRecorder) {
-        record(in: journal)
-        if let page = history.takePage(onlyFull: false) { journal.write(page) }
-        if let page = takeFinished(atLeast: 0) { journal.store(page) }
+    /// Gives the archive all that it lacks, and lets go of it. No entry may follow.
+    package mutating func endRecording(in archive: any ArchiveRecorder) {
+        record(in: archive)
+        if let page = recentEvents.takePage(onlyFull: false) { archive.write(page) }
+        if let page = takeFinished(atLeast: 0) { archive.store(page) }
         machine.finished = nil
     }
 
-    /// The next events for the journal; see `EventHistory.takePage`.
-    mutating func takePage(onlyFull: Bool = true) -> EventPage? { history.takePage(onlyFull: onlyFull) }
+    /// The next events for the journal; see `RecentEvents.takePage`.
+    mutating func takePage(onlyFull: Bool = true) -> EventPage? { recentEvents.takePage(onlyFull: onlyFull) }
 
-    private mutating func beginStoring() { (machine.finished, unstored) = ([], machine.lastPosition + 1) }
+    private mutating func beginStoring() {
+        machine.finished = []
+        unstored = machine.lastPosition + 1
+    }
 
     /// The jobs that were consumed since the last page; nil if they are fewer, or if nothing has happened.
     mutating func takeFinished(atLeast count: Int) -> FinishedPage? {
@@ -150,8 +153,8 @@ package struct AppliedState: Sendable {
         return page
     }
 
-    /// The same before a read. Even an empty page tells the journal where its jobs should end, and so that it lacks the last
-    /// ones, for example those that a snapshot has skipped.
+    /// The finished jobs to store before a read. Even an empty page tells the archive where its jobs should end, and so that it
+    /// lacks the last ones, for example those that a snapshot has skipped.
     mutating func takeFinishedForRead() -> FinishedPage {
         if let page = takeFinished(atLeast: 0) { return page }
         return FinishedPage(positions: unstored..<unstored, jobs: [], time: time)
@@ -159,9 +162,9 @@ package struct AppliedState: Sendable {
 
     private var time: UInt64 { machine.hasArchive ? UInt64(clamping: machine.now.milliseconds) : 0 }
 
-    /// This state replaces the one with that history, whose journal continues.
-    mutating func continueRecording(of former: EventHistory, storesFinished: Bool) {
-        history.continueRecording(of: former)
+    /// This state replaces the one with these recent events, and continues its archive.
+    mutating func continueRecording(of former: RecentEvents, storesFinished: Bool) {
+        recentEvents.continueRecording(of: former)
         if storesFinished { beginStoring() }
     }
 
@@ -179,7 +182,7 @@ package struct AppliedState: Sendable {
         return step
     }
 
-    /// Changes the finished jobs that wait for the journal, and have only a reference to their details.
+    /// Changes the finished jobs that wait for the archive, and have only a reference to their details.
     mutating func changeUnfilledFinished(_ change: (inout FinishedJob, DetailsReference) throws -> Void) rethrows {
         guard var finished = machine.finished.take() else { return }
         defer { machine.finished = finished }

@@ -9,7 +9,7 @@ struct ConnectionRing<Element: Sendable>: Sendable {
     private var ring: Deque<UInt64> = []
     private var inRing: Set<UInt64> = []
     /// Connections with pending work that were blocked at their turn. They rejoin the ring with `unblocked`.
-    private var held: Set<UInt64> = []
+    private var blocked: Set<UInt64> = []
     /// Elements of all connections.
     private(set) var count = 0
 
@@ -23,7 +23,7 @@ struct ConnectionRing<Element: Sendable>: Sendable {
     mutating func append(_ element: Element, of connection: UInt64) {
         queues[connection, default: []].append(element)
         count += 1
-        if held.isEmpty || !held.contains(connection) { join(connection) }
+        if blocked.isEmpty || !blocked.contains(connection) { join(connection) }
     }
 
     private mutating func join(_ connection: UInt64) {
@@ -35,7 +35,7 @@ struct ConnectionRing<Element: Sendable>: Sendable {
         while let connection = ring.popFirst() {
             inRing.remove(connection)
             guard !isBlocked(connection) else {
-                if queues[connection] != nil { held.insert(connection) }
+                if queues[connection] != nil { blocked.insert(connection) }
                 continue
             }
             guard let element = queues[connection]?.popFirst() else { continue }
@@ -48,13 +48,13 @@ struct ConnectionRing<Element: Sendable>: Sendable {
 
     /// The client reads again. The cost does not depend on the amount of its pending work.
     mutating func unblocked(_ connection: UInt64) {
-        held.remove(connection)
+        blocked.remove(connection)
         if queues[connection] != nil { join(connection) }
     }
 
     /// Removes and returns the connection's pending work.
     mutating func close(_ connection: UInt64) -> [Element] {
-        held.remove(connection)
+        blocked.remove(connection)
         guard let queue = queues.removeValue(forKey: connection) else { return [] }
         count -= queue.count
         return Array(queue)
@@ -63,7 +63,7 @@ struct ConnectionRing<Element: Sendable>: Sendable {
     /// Removes and returns the work of the blocked connection that has most of it; empty if none is blocked. It looks at each
     /// blocked connection. They are few, since the unsent bytes of all clients are limited.
     mutating func closeLargestBlocked() -> [Element] {
-        let largest = held.max { left, right in
+        let largest = blocked.max { left, right in
             (queues[left]?.count ?? 0, right) < (queues[right]?.count ?? 0, left)
         }
         return largest.map { close($0) } ?? []
@@ -76,7 +76,7 @@ struct ConnectionRing<Element: Sendable>: Sendable {
             left.removeAll(where: isOver)
             return left.isEmpty ? nil : left
         }
-        held = held.filter { queues[$0] != nil }
+        blocked = blocked.filter { queues[$0] != nil }
         count = queues.values.reduce(0) { $0 + $1.count }
     }
 }

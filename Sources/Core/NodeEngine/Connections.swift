@@ -2,9 +2,11 @@ import Consensus
 
 /// The open client connections, which of them are blocked, and the sessions that were presented on each.
 struct Connections: Sendable {
+    /// See `EngineInput.principals`. Only looked up.
+    var principals: Set<UInt64>?
     // Both only looked up, never walked.
     private var open: Set<UInt64> = []
-    /// Those whose clients don't read their answers; a subset of `open`.
+    /// The connections whose clients don't read their answers; a subset of `open`.
     private var blocked: Set<UInt64> = []
     /// The size of the answers to reads that wait for large details. Only looked up.
     private var owed: [UInt64: Int] = [:]
@@ -15,7 +17,7 @@ struct Connections: Sendable {
 
     func contains(_ connection: UInt64) -> Bool { open.contains(connection) }
     func isBlocked(_ connection: UInt64) -> Bool { blocked.contains(connection) || owed[connection] ?? 0 > Self.maxOwedBytes }
-    /// It is open, and its client reads.
+    /// Whether the connection is open, and its client reads.
     func canReceive(_ connection: UInt64) -> Bool { open.contains(connection) && !blocked.contains(connection) }
 
     mutating func opened(_ connection: UInt64) { open.insert(connection) }
@@ -36,7 +38,8 @@ struct Connections: Sendable {
 
     /// Returns whether that has unblocked the connection.
     mutating func paid(_ bytes: Int, to connection: UInt64) -> Bool {
-        let (wasBlocked, rest) = (isBlocked(connection), owed[connection, default: 0] - bytes)
+        let wasBlocked = isBlocked(connection)
+        let rest = owed[connection, default: 0] - bytes
         owed[connection] = rest > 0 ? rest : nil
         return wasBlocked && !isBlocked(connection)
     }

@@ -7,7 +7,7 @@ package struct DiskReport: Sendable, Equatable {
     package var rawBytes: UInt64 = 0
     package var storedBytes: UInt64 = 0
     package var diskBytes: UInt64 = 0
-    /// What is free, and what the reserve holds; nil until it is known.
+    /// What is free, and the size of the reserve; nil until it is known.
     package var spaceBytes: UInt64?
     package var syncs: UInt64 = 0
     package var syncP99Microseconds: UInt64 = 0

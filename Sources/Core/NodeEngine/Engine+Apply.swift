@@ -112,7 +112,7 @@ extension Engine {
     }
 
     /// Sends the entry's events to watches, wakes the requests that wait for a job to become claimable or to end, and gives the
-    /// journal what it lacks.
+    /// archive what it lacks.
     private mutating func notifyWaiters(_ events: [JobEvent]) {
         notifyWatches(events)
         wakeParked(events)

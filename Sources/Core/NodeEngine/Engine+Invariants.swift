@@ -20,7 +20,7 @@ extension Engine {
         invariant(room.memory.inFlight == UInt64(growth), "the memory in flight differs from a recount")
         leader.claims.recount(unapplied, in: state.machine, mayServe: replica.isTermStartCommitted && turn.acceptsWrites)
         parked.waits.checkInvariants()
-        parked.watches.checkInvariants(nextPosition: state.history.nextPosition)
+        parked.watches.checkInvariants(nextPosition: state.recentEvents.nextPosition)
         reads.checkInvariants(applied: state.index)
         leader.noOpAnswers.checkInvariants(limit: settings.noOpAnswers)
         connections.checkInvariants()

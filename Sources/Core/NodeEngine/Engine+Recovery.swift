@@ -6,7 +6,7 @@ package struct RecoveredLog: Sendable {
     package var hardState: HardState
     /// Entries up to this index are known to be committed.
     package var commit: LogIndex
-    /// The entry before the first one held.
+    /// The entry before the first one kept.
     package var base: EntrySummary
     /// Nil for an entry of which nothing is known.
     package var entries: [EntrySummary?]
@@ -24,7 +24,7 @@ package struct RecoveredLog: Sendable {
         self.missing = missing
     }
 
-    /// For the entries held and the one before them; nil for others.
+    /// For the entries kept and the one before them; nil for others.
     package func summary(at index: LogIndex) -> EntrySummary? {
         guard index >= base.index, index - base.index <= LogIndex(entries.count) else { return nil }
         return index == base.index ? base : entries[Int(index - base.index) - 1]
@@ -65,11 +65,11 @@ extension Engine {
     ///
     /// `voters`: the cluster's founders, which count until the log holds a configuration.
     ///
-    /// `journal`: receives the events that it lacks, so a damaged journal is rebuilt as far as the log reaches. `details`: the
-    /// same for large details.
+    /// `archive`: receives the events and jobs that it lacks, so a damaged archive is rebuilt as far as the log reaches.
+    /// `details`: the same for large details.
     package static func recover(
         id: NodeID, voters: [NodeID], settings: EngineSettings, log: RecoveredLog, snapshot found: RecoveredSnapshot? = nil,
-        journal: (any EventRecorder)? = nil, details files: (any DetailsRecorder)? = nil, blockEncoder: BlockEncoder,
+        archive: (any ArchiveRecorder)? = nil, details files: (any DetailsRecorder)? = nil, blockEncoder: BlockEncoder,
         blockDecoder: BlockDecoder, seed: UInt64, now: Moment,
         read: (_ from: LogIndex, _ through: LogIndex) throws -> [Entry]
     ) throws -> Engine {
@@ -77,12 +77,13 @@ extension Engine {
         invariant(state.index >= log.base.index, "the log begins behind \(log.base.index), the state at \(state.index)")
         let commit = max(log.commit, state.index)
         var schedule = SnapshotSchedule(settings, jobBytes: state.machine.jobBytes, newestBytes: found?.storedBytes ?? 0)
-        var (details, hasDetails) = (DetailsReplay(settings.details, files: files), files?.hasFiles == true)
+        var details = DetailsReplay(settings.details, files: files)
+        var hasDetails = files?.hasFiles == true
         schedule.details = DetailsGrowth(liveBytes: state.machine.largeDetailsBytes, hasFiles: hasDetails)
         state.collectDetails()
-        if let journal {
-            journal.cutDamage(events: state.history.firstRecent, finished: state.history.nextPosition)
-            state.record(in: journal)
+        if let archive {
+            archive.cutDamage(events: state.recentEvents.firstRecent, finished: state.recentEvents.nextPosition)
+            state.record(in: archive)
         }
         var hasWarned = settings.replica.memoryBytes == 0
         while state.index < commit {
@@ -90,22 +91,22 @@ extension Engine {
                 let events = try state.replay(entry, blockDecoder: blockDecoder)
                 if state.machine.hasDetailsChanges {
                     let hasPeers = state.configuration?.members.count ?? 1 > 1
-                    try details.take(from: &state, archived: journal?.nextFinished ?? 0, hasPeers: hasPeers)
+                    try details.take(from: &state, archived: archive?.nextFinished ?? 0, hasPeers: hasPeers)
                     schedule.details.add(
                         details.lastStep, blockBytes: entry.block.count, liveBytes: state.machine.largeDetailsBytes, now: 0)
                     hasDetails = true
                 }
                 schedule.replayed(entry, events: events, jobBytes: state.machine.jobBytes)
-                if let journal { state.record(in: journal) }
-                if !hasWarned, state.machine.accountedBytes > settings.replica.memoryBytes {
+                if let archive { state.record(in: archive) }
+                if !hasWarned, state.machine.accountedBytes - state.machine.conversationBytes > settings.replica.memoryBytes {
                     settings.replayExceedsMemory(state.machine.accountedBytes)
                     hasWarned = true
                 }
             }
         }
         invariant(log.missing.isEmpty, "a node goes on from a whole log alone")
-        if let journal { state.endReplay(into: journal) }
-        if state.machine.hasArchive { journal?.prepareReads() }
+        if let archive { state.endReplay(into: archive) }
+        if state.machine.hasArchive { archive?.prepareReads() }
         let summaries = log.entries.compactMap(\.self)
         let last = log.base.index + LogIndex(summaries.count)
         var tail: [Entry] = []

@@ -22,7 +22,7 @@ package struct Engine: Sendable {
     var leader: LeaderRequests
     var reads = PendingReads()
     var parked = ParkedRequests()
-    var journal: JournalRequests
+    var archiveRequests: ArchiveRequests
 
     // Peers and disks.
     var routes: PeerRoutes
@@ -52,14 +52,14 @@ package struct Engine: Sendable {
         self.blockDecoder = blockDecoder
         turn = Turn(now: now)
         leader = LeaderRequests(settings)
-        journal = JournalRequests(settings)
+        archiveRequests = ArchiveRequests(settings)
         snapshots = Snapshots(schedule: SnapshotSchedule(settings, jobBytes: state.machine.jobBytes))
         repair = BlockRepair(peers: replica.peers)
         health = HealthMonitor(settings.replica)
         routes = PeerRoutes(peers: replica.peers, openFor: 3 * settings.replica.heartbeat)
         routes.directory.addresses = settings.clientAddresses
-        archive = ArchiveReplicator(id: replica.id, settings, mark: mark ?? 0)
-        details = Details(settings, mark: mark ?? 0)
+        archive = ArchiveReplicator(id: replica.id, settings, nonce: mark ?? 0)
+        details = Details(settings, nonce: mark ?? 0)
         if let mark { routes.gate.mark = mark }
         self.state.collectDetails()
         details.isInUse = state.machine.largeDetailsBytes > 0
@@ -80,7 +80,7 @@ package struct Engine: Sendable {
         turn.begin(at: moment, acceptsWrites: replica.acceptsWrites, settings)
         let firstEffect = effects.count
         refreshRoom()
-        reviewHolds()
+        reviewThrottle()
         if inputs.isEmpty, turn.hasPostponedApply { applyPostponed(before: nil) }
         for offset in inputs.indices {
             if turn.hasPostponedApply { applyPostponed(before: inputs[offset]) }
@@ -88,7 +88,7 @@ package struct Engine: Sendable {
         }
         inputs.removeAll(keepingCapacity: true)
         if archive.hasNews { archive.sendReport(archiveContext, into: &effects) }
-        if !snapshots.held.isEmpty { releaseHeldSnapshots() }
+        if !snapshots.awaitingArchive.isEmpty { releaseSnapshotsAwaitingArchive() }
         removeAbandonedParked()
         expireParked()
         buildNameIndexes()
@@ -102,7 +102,7 @@ package struct Engine: Sendable {
         answerWaits()
         answerReads()
         advanceWatches()
-        startJournalReads()
+        startArchiveReads()
         // A write whose lookup needed no read may have been refused just now.
         if reads.hasUnstarted { startReads() }
         if details.isInUse { tendDetails(firstEffect: firstEffect) }
@@ -119,7 +119,7 @@ package struct Engine: Sendable {
         !reads.answers.isEmpty || parked.watches.hasLagging || parked.waits.hasDue
             || parked.waits.hasExpired(at: turn.now.monotonic)
             || leader.claims.parked.hasExpired(at: turn.now.monotonic) || hasAbandonedParked || mayServeParkedClaims
-            || state.machine.hasUnbuiltNames || journal.canStartRead
+            || state.machine.hasUnbuiltNames || archiveRequests.canStartRead
     }
 
     private mutating func take(_ input: consuming EngineInput) {
@@ -137,6 +137,7 @@ package struct Engine: Sendable {
         case .peer(let frame, let channel): take(frame, via: channel)
         case .peerOffers(let peer, let format): routes.gate.offers[peer] = format
         case .addresses(let addresses): routes.directory.addresses = addresses
+        case .principals(let principals): connections.principals = principals
         case .peerStreamLost(let peer): drive(.connectionLost(peer))
         case .peerStreamFlows(let peer):
             health.streamFlows(from: peer, now: turn.now.monotonic)
@@ -164,7 +165,7 @@ package struct Engine: Sendable {
         case .blockCombined(let block, let succeeded):
             repair.ended(block, succeeded: succeeded, now: turn.now.monotonic)
             effects.append(.notice(.blockCombined(index: block.index, succeeded: succeeded)))
-        case .journal(let report): take(report)
+        case .archive(let report): take(report)
         case .details(let report): take(report)
         case .released(let index): drive(.released(index))
         case .logErased(let index): snapshots.erasedLog = max(snapshots.erasedLog, index)
@@ -179,22 +180,24 @@ package struct Engine: Sendable {
         switch request {
         case .session(let local, let token, let ttl, let resumed):
             present(local, token, ttlMilliseconds: ttl, resumed: resumed, client)
-        case .write(let call, let sending):
+        case .write(var call, let sending):
             if call.command.opensSession, sending.session == nil {
                 let error = JobboardError(.invalidArgument, "a session must be opened with its token")
                 return effects.append(.reply(client, .failed(error)))
             }
-            if call.command.isInternal {
+            if call.command.isInternal || call.command.hasEarlierRuns {
                 let error = JobboardError(.forbidden, "this command is internal to the cluster")
                 return effects.append(.reply(client, .failed(error)))
             }
             // A write addressed to another term may be a late copy of one that another leader has answered.
             guard AddressedTerm.isTaken(sending.term, byLeaderOf: leader.term) else { return refuseOtherTerm(client) }
+            if !state.machine.format.has(.sessionPrincipals) { call.command.setPrincipal(0) }
             let wait = sending.waitMilliseconds
             takeWrite(
                 Write(
                     client: client, call: call, deadline: turn.now.monotonic + UInt64(wait), waits: wait > 0,
-                    isRepeated: sending.isRepeated, callerSession: sending.session.map(settings.sessionKey)))
+                    isRepeated: sending.isRepeated, callerSession: sending.session.map(settings.sessionKey),
+                    chosen: ChosenJobs(sending.chosenIDs, in: call.command)))
         case .read(let query, let fresh):
             takeRead(.query(query), client, fresh: fresh || query.needsLeader)
         case .waitForClaimable(let board, let milliseconds):
@@ -202,6 +205,11 @@ package struct Engine: Sendable {
             takeRead(.park(.claimable(board), deadline: turn.now.monotonic + UInt64(milliseconds)), client)
         case .waitForEnd(let board, let job, let milliseconds):
             takeRead(.park(.end(board: board, job), deadline: turn.now.monotonic + UInt64(milliseconds)), client)
+        case .follow(let query, let milliseconds):
+            takeRead(.park(.output(query), deadline: turn.now.monotonic + UInt64(milliseconds)), client)
+        case .waitForAnswer(let board, let id, let milliseconds):
+            takeRead(
+                .park(.answer(RequestKey(board: board, id: id)), deadline: turn.now.monotonic + UInt64(milliseconds)), client)
         case .watch(let board, let cursor, let filter):
             do throws(JobboardError) {
                 if let refusal = filter.refusalForEvents { throw refusal }

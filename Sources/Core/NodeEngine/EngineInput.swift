@@ -25,6 +25,8 @@ package enum EngineInput: Sendable {
     case peerOffers(NodeID, DataFormat)
     /// The cluster file was read again: "host:port" for clients, by node.
     case addresses([NodeID: String])
+    /// The hashes of the principals that can log in now; nil without an access file.
+    case principals(Set<UInt64>?)
     /// A stream to or from this peer broke.
     case peerStreamLost(NodeID)
     /// A part of a large message from this peer has arrived.
@@ -71,10 +73,10 @@ package enum EngineInput: Sendable {
     case grewOlder(OpeningMark)
     /// The answer to `.computeDigest`.
     case digestComputed(LogIndex, UInt64)
-    /// The node's event journal has something to tell, or answers `.journal`.
-    indirect case journal(JournalReport)
+    /// The node's archive files have something to tell, or answer `EngineEffect.archive`.
+    indirect case archive(ArchiveWorkResult)
     /// The details files answer `.details`, or have something to tell.
-    indirect case details(DetailsReport)
+    indirect case details(DetailsWorkResult)
     /// The process is about to end, so a leader should transfer its leadership.
     case shutdown
 }
@@ -97,8 +99,8 @@ package enum EngineEffect: Sendable {
     /// Answer a client's request about a backup. `stored`: the last entry that is both committed and on this node's disk; nil
     /// while a snapshot is being installed.
     indirect case backup(ClientReference, BackupStep, stored: EntrySummary?)
-    /// Work for the node's event journal, off the event loop. Only a state that has a journal asks for it.
-    indirect case journal(JournalWork)
+    /// Work for the node's archive files, off the event loop. Only a state that has a journal asks for it.
+    indirect case archive(ArchiveWork)
     /// Work for the node's details files, off the event loop.
     indirect case details(DetailsWork)
     /// Prepare to store the chunks that this table lists; `snapshotOpened` or `snapshotFailed` answers.

@@ -38,9 +38,9 @@ package struct EngineSettings: Sendable {
     package var parkedAnswersPerTurn = Budget.parkedAnswersPerTurn.limit
     /// Requests that wait for a digest of the state, at most.
     package var digestRequests = Budget.digestRequests.limit
-    /// Reads of the event journal at the same time.
+    /// Reads of the archive at the same time.
     package var journalReads = Budget.journalReads.limit
-    /// Histories that wait for the journal, at most; then `overloaded`.
+    /// Histories that wait for the archive, at most; then `overloaded`.
     package var journalHistories = Budget.journalHistories.limit
     /// How often a node tends its archive and tells its peers what it holds, in milliseconds.
     package var archiveInterval: UInt64 = 500
@@ -52,7 +52,7 @@ package struct EngineSettings: Sendable {
     package var erasurePause: UInt64 = 600_000
     /// Smaller results stay in memory, since moving them to the archive would free next to nothing.
     package var leastMovedResult = 64
-    /// Claims held while an index of names is built, at most; then `overloaded`.
+    /// Claims that wait while an index of names is built, at most; then `overloaded`.
     package var heldClaims = Budget.heldClaims.limit
     /// Sessions that one tick examines for their silence.
     package var watchedSessions = Budget.watchedSessions.limit

@@ -13,22 +13,23 @@ package enum Notice: Sendable, Equatable {
         case clusterShortage
         /// Whether this node's disk is behind, when that has changed.
         case backlog(Bool)
-        /// The same for whether posts and consumes wait for the disks.
-        case holdsBackWrites(Bool)
+        /// Whether posts and consumes are refused because the disks are behind, when that has changed.
+        case refusesWrites(Bool)
         /// The node's disk is behind, so it has dropped these positions, which a majority has synced.
         case skipped(RangeSet<UInt64>)
         /// Only the node's log has some pages, since its queue was full or a sync has failed.
         case overflow
 
         static func all(from old: ArchiveStatus.Part, to new: ArchiveStatus.Part) -> [ArchiveChange] {
-            let (was, now) = (old.details ?? ArchiveStatus.Details(), new.details ?? ArchiveStatus.Details())
+            let was = old.diagnostics ?? ArchiveStatus.Diagnostics()
+            let now = new.diagnostics ?? ArchiveStatus.Diagnostics()
             var changes: [ArchiveChange] = []
             if new.lost > old.lost { changes.append(.lost(new.lost)) }
             if new.isShort, !old.isShort { changes.append(.ownShortage) }
             if new.isClusterShort, !old.isClusterShort { changes.append(.clusterShortage) }
             if (new.missing > 0) != (old.missing > 0) { changes.append(.missing(new.missing)) }
             if now.isBacklogged != was.isBacklogged { changes.append(.backlog(now.isBacklogged)) }
-            if now.holdsBackWrites != was.holdsBackWrites { changes.append(.holdsBackWrites(now.holdsBackWrites)) }
+            if now.refusesWrites != was.refusesWrites { changes.append(.refusesWrites(now.refusesWrites)) }
             return changes
         }
     }

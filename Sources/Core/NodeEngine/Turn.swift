@@ -6,11 +6,11 @@ struct Turn: Sendable {
     private(set) var now: Moment
     /// Whether this node leads and hears a quorum. Asked of the replica once a turn.
     private(set) var acceptsWrites = false
-    /// Of the answers.
+    /// The bytes of answers that this turn may still send.
     var bytes = 0
-    /// Jobs and events examined.
+    /// The number of jobs and events that this turn may still examine.
     var records = 0
-    /// Parked requests that are answered or removed.
+    /// The number of parked requests that this turn may still answer or remove.
     var answers = 0
     /// A buffer for the outputs of a replica step; nil while these are carried out, see `Engine.drive`.
     var outputs: [ReplicaOutput]? = []

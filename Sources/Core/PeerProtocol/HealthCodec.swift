@@ -27,14 +27,23 @@ enum HealthCodec {
         var report = HealthReport(term: term)
         let flags = try reader.flags(known: 0b1111)
         if flags.has(3) { report.room = .init(own: try reader.tag("headroom"), ofMajority: try reader.tag("headroom")) }
-        (report.isLeader, report.isBusy, report.hasSyncedCommit) = (flags.has(0), flags.has(1), flags.has(2))
-        (report.number, report.sentAt, report.echo) = (try reader.varint(), try reader.varint(), try reader.varint())
-        (report.diskDelay, report.loopLag) = (try reader.varint32(), try reader.varint32())
+        report.isLeader = flags.has(0)
+        report.isBusy = flags.has(1)
+        report.hasSyncedCommit = flags.has(2)
+        report.number = try reader.varint()
+        report.sentAt = try reader.varint()
+        report.echo = try reader.varint()
+        report.diskDelay = try reader.varint32()
+        report.loopLag = try reader.varint32()
         for _ in 0..<(try reader.count(minimumSize: 5, maximum: AnswerBounds.members)) {
             let flags = try reader.flags(known: 0b111)
             var link = HealthReport.Link(node: NodeID(try reader.varint()))
-            (link.isHeard, link.isReceiving, link.isBehind) = (flags.has(0), flags.has(1), flags.has(2))
-            (link.recentLosses, link.losses, link.queueDelay) = (try reader.u8(), try reader.u8(), try reader.varint32())
+            link.isHeard = flags.has(0)
+            link.isReceiving = flags.has(1)
+            link.isBehind = flags.has(2)
+            link.recentLosses = try reader.u8()
+            link.losses = try reader.u8()
+            link.queueDelay = try reader.varint32()
             report.links.append(link)
         }
         return report

@@ -14,11 +14,14 @@ package struct NodeHistory: Sendable, Equatable {
     private var isCommittedVoter = true
 
     package init(history: ClusterHistory, latest: LogIndex, voters: [NodeID]) {
-        (self.history, self.latest, self.voters) = (history, latest, voters)
+        self.history = history
+        self.latest = latest
+        self.voters = voters
     }
 
     package init(_ logged: LoggedConfigurations, cluster: String, generation: UInt64) {
-        let (committed, latest) = (logged.committed, logged.latest)
+        let committed = logged.committed
+        let latest = logged.latest
         self.init(
             history: ClusterHistory(
                 cluster: cluster, began: committed.began, mark: committed.mark, generation: generation,
@@ -54,7 +57,8 @@ package struct NodeHistory: Sendable, Equatable {
         guard let history = ClusterHistory(try reader.string()) else { throw WireError("its greeting has an invalid history") }
         let flags = try reader.varint()
         self.init(history: history, latest: try reader.varint(), voters: [])
-        (hasCommitted, hasLeader) = (flags & 1 != 0, flags & 2 != 0)
+        hasCommitted = flags & 1 != 0
+        hasLeader = flags & 2 != 0
         for _ in 0..<(try reader.count(minimumSize: 1, maximum: PeerFacts.maxMembers)) {
             voters.append(NodeID(try reader.varint()))
         }

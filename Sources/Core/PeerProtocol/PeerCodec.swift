@@ -179,7 +179,9 @@ package enum PeerCodec {
     private static func heartbeatReply(
         _ term: Term, isShort: Bool, _ reader: inout ByteReader
     ) throws(WireError) -> HeartbeatReply {
-        let (round, durable, wall) = (try reader.varint(), try reader.varint(), try reader.varint())
+        let round = try reader.varint()
+        let durable = try reader.varint()
+        let wall = try reader.varint()
         let memory = try reader.varint()
         return HeartbeatReply(
             term: term, round: round, durable: durable, wall: wall, headroom: try isShort ? headroom(&reader) : .ample,

@@ -154,7 +154,8 @@ package struct PeerFacts: Sendable, Equatable {
         membership = try Self.read(.memberships, of: extensions) { reader throws(WireError) in
             let count = try reader.count(minimumSize: 17, maximum: 64)
             for _ in 0..<count {
-                let (shard, halves) = (try reader.varint(), try reader.pair())
+                let shard = try reader.varint()
+                let halves = try reader.pair()
                 if shard == 0 {
                     _ = try reader.view(reader.remaining)
                     return Digest(high: halves.high, low: halves.low)

@@ -34,7 +34,10 @@ package struct Rivals: Sendable {
         /// The dialler last met its own node of that id at another address, so it may have reached a stranger.
         package var isAtNewAddress = false
 
-        package init(isDialled: Bool, knowsBetter: Bool) { (self.isDialled, self.knowsBetter) = (isDialled, knowsBetter) }
+        package init(isDialled: Bool, knowsBetter: Bool) {
+            self.isDialled = isDialled
+            self.knowsBetter = knowsBetter
+        }
     }
 
     private struct Seen: Sendable {
@@ -71,7 +74,8 @@ package struct Rivals: Sendable {
     {
         guard let own = ours.nodeHistory, !theirs.isCheck else { return .isFine }
         let other = theirs.nodeHistory ?? Self.unknown(theirs, beside: own)
-        let (isAlone, isRelated) = (own.voters == [node], own.history.isRelated(to: other.history))
+        let isAlone = own.voters == [node]
+        let isRelated = own.history.isRelated(to: other.history)
         let isSame = isRelated && theirs.membership == ours.membership
         let before = seen[peer]
         // A sole voter has every configuration of its cluster.

@@ -129,12 +129,14 @@ package enum TransferCodec {
             transfer = .noBlock(index: try reader.varint(), digest: try digest(&reader), neverHad: try reader.bool())
         case .askCorruptBlock: transfer = .askCorruptBlock(index: try reader.varint(), digest: try digest(&reader))
         case .corruptBlock:
-            let (index, name) = (try reader.varint(), try digest(&reader))
+            let index = try reader.varint()
+            let name = try digest(&reader)
             transfer = .corruptBlock(index: index, digest: name, try reader.bool() ? try copy(&reader) : nil)
         case .tookSnapshot: transfer = .tookSnapshot(try snapshot(&reader))
         case .askLogEnd: transfer = .askLogEnd(nonce: try reader.varint32())
         case .logEnd, .logEndWithMembers:
-            let (nonce, term) = (try reader.varint32(), try reader.varint())
+            let nonce = try reader.varint32()
+            let term = try reader.varint()
             let last = try reader.bool() ? try SnapshotReferenceCodec.summary(&reader) : nil
             transfer = .logEnd(nonce: nonce, term: term, last: last, members: tag == .logEnd ? .founders : try members(&reader))
         case .grewOlder: transfer = .grewOlder(OpeningMark(number: try reader.varint32(), stamp: try reader.u32()))
@@ -247,8 +249,10 @@ enum SnapshotReferenceCodec {
 
     static func summary(_ reader: inout ByteReader) throws(WireError) -> EntrySummary {
         let kind: EntryKind = try reader.tag("entry kind")
-        let (term, index) = (try reader.varint(), try reader.varint())
-        let (time, next) = (try reader.varint(), try reader.varint())
+        let term = try reader.varint()
+        let index = try reader.varint()
+        let time = try reader.varint()
+        let next = try reader.varint()
         let entry = try reader.pair()
         let bytes = try reader.varint32()
         return EntrySummary(

@@ -35,7 +35,10 @@ package enum XXH64 {
 
     /// The four lanes don't depend on each other, so a processor overlaps their multiplications.
     private static func stripes(of bytes: UnsafeRawBufferPointer, before end: Int, seed: UInt64) -> UInt64 {
-        var (first, second, third, fourth) = (seed &+ prime1 &+ prime2, seed &+ prime2, seed, seed &- prime1)
+        var first = seed &+ prime1 &+ prime2
+        var second = seed &+ prime2
+        var third = seed
+        var fourth = seed &- prime1
         var offset = 0
         while offset < end {
             first = round(first, word(bytes, at: offset))

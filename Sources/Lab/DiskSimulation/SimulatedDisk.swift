@@ -36,7 +36,7 @@ package final class SimulatedDisk: Disk {
     private var files: [Int: SimulatedFile] = [:]
     private var folder = SimulatedFolder()
     private var open: [Int32: Int] = [:]
-    private var held: UInt64 = 0
+    private var reserved: UInt64 = 0
     private var nextFile = 0
     private var nextHandle: Int32 = 0
     private var failures: [Call: DiskError.Reason] = [:]
@@ -83,7 +83,7 @@ package final class SimulatedDisk: Disk {
     package func empty() {
         files = [:]
         folder = SimulatedFolder()
-        held = 0
+        reserved = 0
     }
 
     /// The folder's files, without a call that could fail.
@@ -116,13 +116,17 @@ package final class SimulatedDisk: Disk {
     /// Another disk with the same content, with no open files and no pending faults.
     package func copy() -> SimulatedDisk {
         let copy = SimulatedDisk(capacity: capacity)
-        (copy.files, copy.folder, copy.nextFile) = (files, folder, nextFile)
+        copy.files = files
+        copy.folder = folder
+        copy.nextFile = nextFile
         return copy
     }
 
     /// Replaces the folder with the content of another disk. Precondition: no file is open.
     package func replace(with other: SimulatedDisk) {
-        (files, folder, nextFile) = (other.files, other.folder, other.nextFile)
+        files = other.files
+        folder = other.folder
+        nextFile = other.nextFile
     }
 
     /// Simulates the end of the process while the machine keeps running: no file is open and no fault is pending.
@@ -244,16 +248,16 @@ package final class SimulatedDisk: Disk {
         return hidesCapacity ? 1 << 50 : unusedSpace
     }
 
-    package func heldSpace() -> UInt64 { held }
+    package func reservedSpace() -> UInt64 { reserved }
 
-    package func hold(_ bytes: UInt64) throws(DiskError) {
-        guard bytes <= held || bytes - held <= unusedSpace else { throw DiskError(.noSpace, "hold: no space left") }
-        held = bytes
+    package func setReservedSpace(_ bytes: UInt64) throws(DiskError) {
+        guard bytes <= reserved || bytes - reserved <= unusedSpace else { throw DiskError(.noSpace, "hold: no space left") }
+        reserved = bytes
     }
 
     /// The total size of all files and of what is held, in bytes.
     package var usedSpace: UInt64 {
-        folder.seen.values.reduce(held) { $0 + UInt64(files[$1]!.count) }
+        folder.seen.values.reduce(reserved) { $0 + UInt64(files[$1]!.count) }
     }
 
     private var unusedSpace: UInt64 { capacity - min(capacity, usedSpace + (neighbour?.usedSpace ?? 0)) }

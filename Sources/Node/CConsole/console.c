@@ -51,6 +51,9 @@ static const unsigned char jobs_js[] = {
 static const unsigned char live_js[] = {
 #embed "Files/live.js"
 };
+static const unsigned char output_js[] = {
+#embed "Files/output.js"
+};
 static const unsigned char overview_js[] = {
 #embed "Files/overview.js"
 };
@@ -105,6 +108,7 @@ static const struct jobboard_console_file files[] = {
     {"job.js", job_js, sizeof job_js},
     {"jobs.js", jobs_js, sizeof jobs_js},
     {"live.js", live_js, sizeof live_js},
+    {"output.js", output_js, sizeof output_js},
     {"overview.js", overview_js, sizeof overview_js},
     {"preact-10.27.2-htm-3.1.1.min.js", preact_10_27_2_htm_3_1_1_min_js, sizeof preact_10_27_2_htm_3_1_1_min_js},
     {"related.js", related_js, sizeof related_js},

@@ -15,7 +15,8 @@ extension EventLog {
         try refuseTruncationIntoHole(writes)
         try reserveSegments(for: frames)
         for write in writes { try raise(for: write.entries) }
-        let (hardState, segment) = (state.hardState, segments.last.number)
+        let hardState = state.hardState
+        let segment = segments.last.number
         try poisoning { () throws(DiskError) in
             for write in writes { try add(write) }
             try flush()

@@ -49,12 +49,14 @@ private struct LogGap {
             }
             return nil
         }
-        let (base, last) = (log.state.base.index, log.state.last.index)
+        let base = log.state.base.index
+        let last = log.state.last.index
         before = neighbour(stride(from: Int(index) - 1, to: Int(base), by: -1)) ?? (base, nil)
         after = neighbour(stride(from: Int(index) + 1, to: Int(last) + 1, by: 1)) ?? (last + 1, nil)
         var left = UInt64(max(0, searchBytes))
         for segment in log.segments.files where left > 0 {
-            var (start, end) = (UInt64(0), segment.number == log.segments.last.number ? log.segments.tail : segment.size)
+            var start = UInt64(0)
+            var end = segment.number == log.segments.last.number ? log.segments.tail : segment.size
             if let before = before.location {
                 guard segment.number >= UInt64(before.segment) else { continue }
                 if segment.number == UInt64(before.segment) { start = UInt64(before.offset) + UInt64(before.length) }

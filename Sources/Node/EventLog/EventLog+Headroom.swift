@@ -54,14 +54,17 @@ extension EventLog {
     package func wantsSpare() -> Bool {
         // These come before the reserve, since the log can release a segment only once it writes to another.
         let lacksFiles = segments.files.count + spares.count <= options.readySpares
-        guard let bytes = try? lacksFiles ? reserve.room(for: .freeing) : reserve.renew(), let held = try? disk.heldSpace() else {
+        guard let bytes = try? lacksFiles ? reserve.room(for: .freeing) : reserve.renew(),
+            let reserved = try? disk.reservedSpace()
+        else {
             return needsSpare
         }
         let budget = reserve.budget
         space.bytes = bytes
         space.isRoomy = budget.room(for: .extraSpares, in: bytes) > 0
         spares.trim(to: max(spareLimit, options.readySpares), on: disk)
-        space.isTight = (lacksFiles ? bytes - min(bytes, held) : budget.room(for: .ordinary, in: bytes)) < options.segmentBytes
+        space.isTight =
+            (lacksFiles ? bytes - min(bytes, reserved) : budget.room(for: .ordinary, in: bytes)) < options.segmentBytes
         space.lacksReserve = bytes < budget.reserveBytes
         if !needsSpare { space.spareFailed = false }
         return needsSpare && !space.isTight
@@ -141,11 +144,14 @@ extension EventLog {
 
     /// The number of new segments that frames of these sizes need.
     private func segmentsNeeded(for frames: [UInt64]) -> Int {
-        var (used, capacity, count) = (segments.tail, segments.last.capacity, 0)
+        var used = segments.tail
+        var capacity = segments.last.capacity
+        var count = 0
         for frame in frames {
             if used + frame > capacity {
                 count += 1
-                (used, capacity) = (UInt64(FramePrefix.byteCount + SegmentStart.byteCount), options.segmentBytes)
+                used = UInt64(FramePrefix.byteCount + SegmentStart.byteCount)
+                capacity = options.segmentBytes
             }
             used += frame
         }

@@ -28,10 +28,12 @@ extension EventLog {
     /// on return. Then the log must be closed and opened again. Throws `disk`.
     package func adopt(_ cluster: Membership) throws(EventLogError) {
         invariant(cluster.generation >= generation, "generation \(cluster.generation) follows \(generation)")
-        (record.superblock.membership, record.superblock.dataFormat) = (cluster, max(format, .two))
+        record.superblock.membership = cluster
+        record.superblock.dataFormat = max(format, .two)
         // The peers' restored folders count their openings from the start, and would look like old copies.
         record.superblock.met = MetOpenings()
-        (record.isMember, record.isClusterNew) = (false, false)
+        record.isMember = false
+        record.isClusterNew = false
         try declareLost()
     }
 
@@ -40,7 +42,9 @@ extension EventLog {
     package func join() throws(EventLogError) {
         try refuseIfPoisoned()
         invariant(isEmpty, "a node with entry \(state.last.index) is not new")
-        (record.isMember, record.isEndLost, record.isHardStateLost) = (true, false, false)
+        record.isMember = true
+        record.isEndLost = false
+        record.isHardStateLost = false
         try poisoning { () throws(DiskError) in for _ in 0..<2 { try storeSuperblock() } }
     }
 

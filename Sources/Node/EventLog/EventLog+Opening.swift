@@ -83,10 +83,16 @@ extension EventLog {
             log.record.superblock.membership = Membership(voters: founders, generation: generation)
         }
         if reading.founders != nil { log.record.superblock.dataFormat = max(log.format, .two) }
-        if begins { (log.record.isMember, log.record.isClusterNew) = (true, false) }
+        if begins {
+            log.record.isMember = true
+            log.record.isClusterNew = false
+        }
         if let lacking { log.record.superblock.history?.yield(to: lacking) }
         log.record.superblock.history?.open(chance: chance)
-        if lacking != nil || (wasEmptied && log.isEmpty) { (log.record.isEndLost, log.record.isHardStateLost) = (true, true) }
+        if lacking != nil || (wasEmptied && log.isEmpty) {
+            log.record.isEndLost = true
+            log.record.isHardStateLost = true
+        }
         let recovery = log.recovery(reading.scan)
         do throws(EventLogError) {
             try accept(recovery)

@@ -72,7 +72,8 @@ extension EventLog {
     package func declareLost() throws(EventLogError) {
         try refuseIfPoisoned()
         invariant(isEmpty, "a log up to entry \(state.last.index) has not lost everything")
-        (record.isEndLost, record.isHardStateLost) = (true, true)
+        record.isEndLost = true
+        record.isHardStateLost = true
         try poisoning { () throws(DiskError) in for _ in 0..<2 { try storeSuperblock() } }
     }
 
@@ -102,7 +103,8 @@ extension EventLog {
             try flush()
             state.hardState = hardState
             state.last = last
-            (record.isEndLost, record.isHardStateLost) = (false, false)
+            record.isEndLost = false
+            record.isHardStateLost = false
             for _ in 0..<2 { try storeSuperblock() }
         }
         poison = "its end was adopted from the other nodes, so it must be reopened"
@@ -143,7 +145,7 @@ extension EventLog {
     package func neverHad(index: LogIndex, digest: Digest) -> Bool {
         guard !isEndLost, index > state.base.index else { return false }
         guard let slot = state.slot(of: index) else { return true }
-        guard let held = slot.digest, held != digest else { return false }
+        guard let known = slot.digest, known != digest else { return false }
         return missing.map { index >= $0.certainFrom } ?? true
     }
 

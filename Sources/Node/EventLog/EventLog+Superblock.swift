@@ -7,7 +7,9 @@ extension EventLog {
     func storeSuperblock(tail: SuperblockNotes? = nil) throws(DiskError) {
         var notes = record.notes(state, segments)
         if let tail {
-            (notes.tailSegment, notes.tailOffset, notes.tailBytes) = (tail.tailSegment, tail.tailOffset, tail.tailBytes)
+            notes.tailSegment = tail.tailSegment
+            notes.tailOffset = tail.tailOffset
+            notes.tailBytes = tail.tailBytes
         }
         try record.store(notes, durable: segments.durable, on: disk)
     }

@@ -30,9 +30,10 @@ package final class EventLog {
         self.options = options
         cluster = BlockCodec.clusterTag(reading.identity.cluster)
         record = FolderRecord(reading)
-        let held = scan.isEndCorrupt ? reading.segments[...] : reading.segments[...scan.tailSegment]
+        let current = scan.isEndCorrupt ? reading.segments[...] : reading.segments[...scan.tailSegment]
         segments = SegmentWriter(
-            Array(held), firstNumber: record.superblock.notes?.firstSegment ?? held.first?.number ?? 1, tail: scan.tailOffset,
+            Array(current), firstNumber: record.superblock.notes?.firstSegment ?? current.first?.number ?? 1,
+            tail: scan.tailOffset,
             sequence: scan.sequence)
         space = LogSpace(reserve: DiskReserve(on: disk))
         patches = PatchFiles(reading.patches)

@@ -15,7 +15,8 @@ enum LogBounds {
 
     /// Throws `damaged` if a number in the log exceeds its limit.
     static func check(_ scan: LogScan, _ superblock: Superblock?, _ segments: [SegmentFile]) throws(EventLogError) {
-        let (last, notes) = (scan.state.last, superblock?.notes)
+        let last = scan.state.last
+        let notes = superblock?.notes
         let numbers = [
             scan.sequence, superblock?.sequence ?? 0, last.index, last.term, last.time, last.nextCommand,
             scan.state.hardState.term, scan.state.hardState.abstainsThrough,
@@ -31,16 +32,16 @@ enum LogBounds {
 
     /// Throws `damaged` if the segments can't have held that many entries, even if some segments were lost.
     static func check(entries count: UInt64, in segments: [SegmentFile], patched: Int) throws(EventLogError) {
-        let capacity = held(in: segments) + UInt64(patched)
+        let capacity = mostEntries(in: segments) + UInt64(patched)
         try require(count <= capacity + unseenEntries, "its files can't have held \(count) entries")
     }
 
     /// Whether a log with these segments may have that many entries and still grow by many more.
     static func canHold(_ count: UInt64, in segments: [SegmentFile]) -> Bool {
-        count <= held(in: segments) + unseenEntries / 2
+        count <= mostEntries(in: segments) + unseenEntries / 2
     }
 
-    private static func held(in segments: [SegmentFile]) -> UInt64 {
+    private static func mostEntries(in segments: [SegmentFile]) -> UInt64 {
         segments.reduce(0) { $0 + $1.size / minEntryBytes }
     }
 

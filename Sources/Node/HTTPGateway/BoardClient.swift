@@ -24,7 +24,8 @@ struct BoardClient: Sendable {
         configuration.timeouts.call = settings.limits.answerTime
         configuration.limits.bufferedEvents = 256
         configuration.host = .gateway
-        (configuration.tls, configuration.token) = (settings.security.nodes, settings.security.token)
+        configuration.tls = settings.security.nodes
+        configuration.token = settings.security.token
         if let connect = settings.local.connect {
             let own = try Self.endpoints([settings.own, settings.local.address].compactMap(\.self)).map(\.description)
             configuration.shortcut = { own.contains($0) ? connect() : nil }
@@ -39,7 +40,8 @@ struct BoardClient: Sendable {
         // On its own, the gateway goes by the client that is never idle.
         configuration.homeHistory = settings.local.history ?? { near.knownHistory?.history }
         own = try JobboardClient(configuration, logger: logger, eventLoopGroup: group)
-        (leading, self.near) = (JobboardClient(sharing: own, stepSupport: .checkpoint), near)
+        leading = JobboardClient(sharing: own, stepSupport: .checkpoint)
+        self.near = near
     }
 
     /// Throws unless the gateway belongs to the cluster that a caller has used so far.
@@ -70,9 +72,8 @@ struct BoardClient: Sendable {
     /// The same clients, with all calls made in the caller's name.
     func acting(for caller: Caller) -> BoardClient {
         var client = self
-        (client.leading, client.near) = (
-            JobboardClient(sharing: leading, for: caller), JobboardClient(sharing: near, for: caller)
-        )
+        client.leading = JobboardClient(sharing: leading, for: caller)
+        client.near = JobboardClient(sharing: near, for: caller)
         return client
     }
 

@@ -40,7 +40,10 @@ package enum HealthProbe {
         private let answer: EventLoopPromise<Answer>
         private var isActive = false
 
-        init(_ head: HTTPRequestHead, _ answer: EventLoopPromise<Answer>) { (self.head, self.answer) = (head, answer) }
+        init(_ head: HTTPRequestHead, _ answer: EventLoopPromise<Answer>) {
+            self.head = head
+            self.answer = answer
+        }
 
         func channelActive(context: ChannelHandlerContext) {
             isActive = true

@@ -25,8 +25,12 @@ final class Services: Sendable {
             _ settings: GatewaySettings, callers: Callers?, tail: EventTail, activity: Activity, meters: GatewayMeters,
             unsent: UnsentAnswers
         ) {
-            (self.settings, self.callers, self.tail) = (settings, callers, tail)
-            (self.activity, self.meters, self.unsent) = (activity, meters, unsent)
+            self.settings = settings
+            self.callers = callers
+            self.tail = tail
+            self.activity = activity
+            self.meters = meters
+            self.unsent = unsent
             document = OpenAPI.document(of: RouteTable.served(with: settings), version: settings.version)
         }
     }
@@ -37,7 +41,9 @@ final class Services: Sendable {
     let shared: Shared
 
     init(client: BoardClient, grant: Grant = .unrestricted, shared: Shared) {
-        (self.client, self.grant, self.shared) = (client, grant, shared)
+        self.client = client
+        self.grant = grant
+        self.shared = shared
     }
 
     subscript<Value>(dynamicMember path: KeyPath<Shared, Value>) -> Value {

@@ -30,7 +30,7 @@ extension NodeServer {
 
     private func useNotes(_ body: @escaping @Sendable (PosixDisk) throws -> Void) async {
         do {
-            try await BlockingWork.run { [self] in try body(try PosixDisk(path: dataFolder, access: .journal)) }
+            try await BlockingWork.run { [self] in try body(try PosixDisk(path: dataFolder, access: .selfChecking)) }
         } catch {
             logger.warning("can't update the notes about peers", metadata: [LogKey.reason: "\(error)"])
         }

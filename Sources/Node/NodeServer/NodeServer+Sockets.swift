@@ -55,7 +55,9 @@ extension NodeServer {
 
     func listenForClients(_ node: some ClientListener, _ group: MultiThreadedEventLoopGroup) async throws {
         let loop = node.connections.loop
-        let door = context.security.map { ClientDoor($0, on: loop, logger: logger) }
+        let door = context.security.map { security in
+            ClientDoor(security, on: loop, logger: logger) { [weak node] in node?.receive(.principals($0)) }
+        }
         let pacer = HandshakePacer(loop: loop) { [weak connections = node.connections] isCongested in
             connections?.ports.first?.channel?.setOption(.autoRead, value: !isCongested).whenFailure { _ in }
         }
@@ -126,7 +128,7 @@ extension NodeServer {
     ) throws {
         guard let files = context.security?.files else { return }
         try channel.pipeline.syncOperations.addHandler(
-            TLSDetector(for: use, identity: { files.identity }, pacer: pacer) { accepted.holds(undecrypted: $0) })
+            TLSDetector(for: use, identity: { files.identity }, pacer: pacer) { accepted.buffers(undecrypted: $0) })
     }
 
     /// Makes listening sockets that stay open when descriptors are short.

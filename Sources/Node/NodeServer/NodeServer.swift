@@ -46,7 +46,8 @@ package final class NodeServer: Service {
         }
         file = try LiveClusterFile(configuration, own: own)
         var context = try PeerContext(configuration, own: own, security: security)
-        (context.version, context.upgrades) = (version, upgrades)
+        context.version = version
+        context.upgrades = upgrades
         self.context = context
         self.own = own
         self.emptyLog = emptyLog
@@ -108,7 +109,7 @@ package final class NodeServer: Service {
             log: recovered.log, lastIndex: recovered.lastIndex, repairs: recovered.repairs, folder: dataFolder,
             logger: logger, report: { relay.pass($0) },
             send: { relay.send($1, to: $0) }, noted: { relay.noted($0, $1) }, failed: { ending.yield(.broken($0)) })
-        let journal = recovered.journal.map { JournalWorker($0, folder: dataFolder, logger: logger) { relay.pass($0) } }
+        let archive = recovered.archive.map { ArchiveWorker($0, folder: dataFolder, logger: logger) { relay.pass($0) } }
         let (snapshots, details): (SnapshotWorker, DetailsWorker)
         do {
             details = try DetailsWorker(
@@ -124,14 +125,14 @@ package final class NodeServer: Service {
             loop: loop, folder: dataFolder, version: context.version, reserve: recovered.log.reserve,
             details: recovered.details.catalog, logger: logger, ask: { relay.pass($0) }, reply: { relay.reply($1, to: $0) })
         let storage = StorageWorkers(
-            disk: disk, snapshots: snapshots, journal: journal, details: details, backups: backups, settings: recovered.settings)
+            disk: disk, snapshots: snapshots, archive: archive, details: details, backups: backups, settings: recovered.settings)
         let node = EngineLoop(
             loop: loop, engine: recovered.takeEngine(), storage: storage,
             connections: ConnectionRegistry(loop: loop, descriptorLimit: descriptors, others: others, logger: logger),
             logger: logger, logs: logs, context: context, ended: { ending.yield($0) })
         relay.connect(node)
         disk.start()
-        journal?.start()
+        archive?.start()
         let result: NodeEnding?
         do {
             try await listenForClients(node, group)
@@ -195,10 +196,13 @@ package final class NodeServer: Service {
         var disk = locked.take()
         defer { locked = disk }
         var repairs = RepairStatus()
-        var (emptyLog, lacking) = (emptyLog, lacking)
+        var emptyLog = emptyLog
+        var lacking = lacking
         var attempts = 0
         while true {
-            let (now, lacked, configuration) = (emptyLog, lacking, configuration)
+            let now = emptyLog
+            let lacked = lacking
+            let configuration = configuration
             let found = try await BlockingWork.run { [self] () throws -> NodeRecovery.Found? in
                 try NodeOpening.lock(dataFolder, &disk)
                 guard let disk else { return nil }

@@ -10,7 +10,9 @@ package enum BlockService {
     package static func answer(_ question: Transfer, from log: EventLog) throws(EventLogError) -> Transfer? {
         let (index, digest): (LogIndex, Digest)
         switch question {
-        case .askBlock(let asked, let name), .askCorruptBlock(let asked, let name): (index, digest) = (asked, name)
+        case .askBlock(let asked, let name), .askCorruptBlock(let asked, let name):
+            index = asked
+            digest = name
         default: return nil
         }
         if let entry = try log.block(index: index, digest: digest) {

@@ -9,7 +9,7 @@ struct LogEndSearch: Sendable {
     var isVoteLost: Bool
     /// The log end that follows from the peers' answers, while it is being written.
     private(set) var adopting: EntrySummary?
-    /// The same once it is durable. The log must then be opened again.
+    /// The log end that follows from the peers' answers, once it is durable. The log must then be opened again.
     private(set) var adopted: EntrySummary?
     /// A node that has lost its vote abstains for this many terms past the highest known one. That is more than the terms in
     /// which it can have requested votes without any peer hearing of it. Random, so that a second repair can't reuse a term

@@ -13,14 +13,15 @@ package struct NewFolder {
     package let base: EntrySummary
     /// The folder already has the archive that belongs to the state.
     var hasArchive = false
-    /// The same for large details.
+    /// The folder already has the large details that belong to the state.
     var hasDetails = false
 
     /// `term`: above every term that the state's source has seen. `origin` identifies that source, so that no entry of the new
     /// log has the digest of an entry of any other. The state gets the newest format, and the founders as its members.
     package init(_ state: consuming AppliedState, term: Term, origin: Digest, membership: Membership, settings: EngineSettings) {
         var configuration = Configuration(voters: membership.ids.map { NodeID($0) })
-        (configuration.index, configuration.format) = (state.index, max(state.machine.format, settings.newestFormat))
+        configuration.index = state.index
+        configuration.format = max(state.machine.format, settings.newestFormat)
         if configuration.format >= .three {
             // Without a mark, a restored cluster is known by its generation, and still recognises the cluster that it replaces.
             configuration.mark = state.configuration?.mark ?? 0

@@ -21,8 +21,8 @@ package struct NodeRecovery {
     package var recovery: EventLog.Recovery
     /// One line for each snapshot that was skipped because it is damaged.
     package var damagedSnapshots: [String]
-    /// The event journal that was passed to `open`.
-    package var journal: JournalService?
+    /// The archive that was passed to `open`.
+    package var archive: ArchiveService?
     package var details: DetailsService
 
     private static let readBytes = 4 << 20
@@ -33,15 +33,15 @@ package struct NodeRecovery {
     ///
     /// `lacking`: an opening of the folder that another node has recorded and that the folder does not know.
     ///
-    /// `journal`: the event journal of the same folder; receives the events that it lacks. `detailsDisk`: the same folder once
-    /// more, if another thread is to write its large details. `reserve`: the one that the journal has.
+    /// `archive`: the archive of the same folder; receives the events and jobs that it lacks. `detailsDisk`: the same folder once
+    /// more, if another thread is to write its large details. `reserve`: the one that the archive has.
     ///
     /// Throws `DiskError`, `EventLogError` and `ApplyError`; `damaged` if there is no peer that could help, or if it is
     /// impossible to tell what was acknowledged.
     package static func open(
         on disk: any Disk, node: NodeID, voters: [NodeID], settings: EngineSettings, options: EventLogOptions,
         chunkBytes: Int = SnapshotContents.usualChunkBytes, emptyLog: EmptyLog = .unexplained,
-        lacking: OpeningMark? = nil, journal: JournalService? = nil, detailsDisk: (any Disk)? = nil,
+        lacking: OpeningMark? = nil, archive: ArchiveService? = nil, detailsDisk: (any Disk)? = nil,
         reserve: DiskReserve? = nil, seed: UInt64, now: Moment
     ) throws -> Found {
         let identity = LogIdentity(cluster: settings.cluster, node: node.rawValue)
@@ -79,14 +79,14 @@ package struct NodeRecovery {
             let details = try DetailsService(on: detailsDisk ?? disk, settings: settings, reserve: reserve)
             if voters.count > 1 { try start.goBackIfLacking(details, in: suffix, snapshotService) }
             let engine = try recover(
-                suffix, start.snapshot, log, verified, node: node, voters: founders, settings: settings, journal: journal,
+                suffix, start.snapshot, log, verified, node: node, voters: founders, settings: settings, archive: archive,
                 details: details, seed: seed, now: now)
             // A superblock that was rebuilt has forgotten the format.
             try log.raise(to: engine.replica.configuration.format)
             return .whole(
                 NodeRecovery(
                     engine: engine, log: log, recovery: recovery, damagedSnapshots: start.damagedSnapshots,
-                    journal: journal, details: details))
+                    archive: archive, details: details))
         } catch {
             log.close()
             throw error
@@ -171,7 +171,8 @@ package struct NodeRecovery {
         /// The configurations of a damaged log, for peers that have lost theirs.
         func members(in log: EventLog, _ recovery: EventLog.Recovery, _ founders: [NodeID]) -> MembersInLog {
             guard log.format > .one else { return .founders }
-            let (found, first) = (RecoveredLog(recovery), (snapshot?.snapshot.index ?? 0) + 1)
+            let found = RecoveredLog(recovery)
+            let first = (snapshot?.snapshot.index ?? 0) + 1
             guard !lacksState, recovery.missing?.certainFrom ?? 0 <= first else { return .unknown }
             var logged = LoggedConfigurations(committed: snapshot?.state.configuration ?? Configuration(voters: founders))
             for index in stride(from: first, through: recovery.last.index, by: 1) {
@@ -188,11 +189,11 @@ package struct NodeRecovery {
 
     private static func recover(
         _ found: RecoveredLog, _ snapshot: RecoveredSnapshot?, _ log: EventLog, _ verified: VerifiedBlocks, node: NodeID,
-        voters: [NodeID], settings: EngineSettings, journal: JournalService?, details: DetailsService, seed: UInt64, now: Moment
+        voters: [NodeID], settings: EngineSettings, archive: ArchiveService?, details: DetailsService, seed: UInt64, now: Moment
     ) throws -> Engine {
         let tag = log.cluster
         return try Engine.recover(
-            id: node, voters: voters, settings: settings, log: found, snapshot: snapshot, journal: journal, details: details,
+            id: node, voters: voters, settings: settings, log: found, snapshot: snapshot, archive: archive, details: details,
             blockEncoder: BlockEncoder { BlockCodec.seal($0, cluster: tag) },
             blockDecoder: BlockDecoder { try? BlockCodec.payload(of: $0) },
             seed: seed, now: now

@@ -143,7 +143,7 @@ package struct NodeRepair: Sendable {
 
     /// The log end that follows from the peers' answers, while it is being written.
     package var adoptingEnd: EntrySummary? { logEnd.adopting }
-    /// The same once it is durable. The log must then be opened again.
+    /// The log end that follows from the peers' answers, once it is durable. The log must then be opened again.
     package var adoptedEnd: EntrySummary? { logEnd.adopted }
     /// The node may have voted without having a record of it.
     package var isVoteLost: Bool { logEnd.isVoteLost }

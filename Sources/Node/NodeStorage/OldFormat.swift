@@ -27,7 +27,8 @@ package struct OldFormat {
         guard !isUnsure || origin.format > .two else { return nil }
         format = isUnsure ? max(known, origin.format) : known
         guard format < .oldestServed, format > .one || report.last.nextCommand > 0 else { return nil }
-        (isFolderRaised, self.report) = (origin.format >= .oldestServed, report)
+        isFolderRaised = origin.format >= .oldestServed
+        self.report = report
     }
 
     package func belongs(to identity: LogIdentity) -> Bool {

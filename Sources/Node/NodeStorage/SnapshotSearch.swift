@@ -8,7 +8,7 @@ struct SnapshotSearch: Sendable {
     private var peers: [NodeID]
     private var fetch: SnapshotFetch?
     /// Requests that are sent after the chunk before them is stored.
-    private var held: [NodeRepair.Action] = []
+    private var deferred: [NodeRepair.Action] = []
     /// When the next peer is asked for its newest snapshot, in milliseconds.
     private var nextQuestion: UInt64 = 0
     private var turn = 0
@@ -68,7 +68,7 @@ struct SnapshotSearch: Sendable {
     /// Ends the fetch. The chunks that are stored stay on the disk.
     mutating func cancel() {
         fetch = nil
-        held = []
+        deferred = []
     }
 
     /// The disk has no space, or descriptors or memory are short.
@@ -89,7 +89,7 @@ struct SnapshotSearch: Sendable {
         var isStoring = false
         for step in steps {
             switch step {
-            case .ask(let peer, let question) where isStoring: held.append(.send(peer, question))
+            case .ask(let peer, let question) where isStoring: deferred.append(.send(peer, question))
             case .ask(let peer, let question): actions.append(.send(peer, question))
             case .open(let table): actions.append(.openSnapshot(snapshot, table: table))
             case .store(let number, let bytes):
@@ -104,7 +104,7 @@ struct SnapshotSearch: Sendable {
             }
         }
         guard !isStoring else { return actions }
-        defer { held = [] }
-        return actions + held
+        defer { deferred = [] }
+        return actions + deferred
     }
 }

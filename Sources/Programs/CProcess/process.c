@@ -92,6 +92,8 @@ int jobboard_process_descriptor(pid_t pid) {
     return (int)syscall(SYS_pidfd_open, pid, 0);
 }
 
+void jobboard_adopt_orphans(void) { (void)prctl(PR_SET_CHILD_SUBREAPER, 1); }
+
 int jobboard_pipe(int ends[2]) {
     return pipe2(ends, O_CLOEXEC) == 0 ? 0 : errno;
 }

@@ -61,7 +61,8 @@ package struct CertificateAuthority: Sendable {
             throw TLSFailure("\(certificates.path): no certificate in it belongs to \(key.path)")
         }
         guard own.notValidAfter > Date() else { throw TLSFailure("\(certificates.path): the authority has expired") }
-        (certificate, self.key) = (own, parsed)
+        certificate = own
+        self.key = parsed
     }
 
     package var own: Issued { get throws { try Issued(certificate, key) } }

@@ -18,6 +18,10 @@ package enum ExitStatus: Int32 {
     case suspended = 9
     /// Of `jobboard step`: the command or the child has failed, or the wait has timed out.
     case stepFailed = 10
+    /// Of `jobboard ask`: the job has refused the request.
+    case requestRefused = 11
+    /// Of `jobboard ask`: the job has ended or is trashed, and has not answered.
+    case unanswered = 12
 
     /// The exit code for an error of the cluster. An unknown outcome takes precedence over the kind of the error.
     package init(_ error: JobboardError) {

@@ -80,7 +80,7 @@ package struct LineFile: ~Copyable {
     }
 
     /// Reads on a thread that may block, since standard input can take its time.
-    private static func read(_ file: Int32) async throws(CommandFailure) -> [UInt8] {
+    package static func read(_ file: Int32) async throws(CommandFailure) -> [UInt8] {
         let result: Result<[UInt8], CommandFailure> = await withCheckedContinuation { continuation in
             DispatchQueue.global().async {
                 var chunk = [UInt8](repeating: 0, count: chunkBytes)

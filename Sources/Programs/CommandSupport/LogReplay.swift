@@ -77,7 +77,7 @@ package struct LogReplay {
     package func replay(through last: UInt64, _ visit: (_ entry: UInt64, _ events: [JobEvent]) throws -> Void) throws -> Summary {
         var state = start
         var summary = Summary(
-            startEntry: start.index, startPosition: start.history.nextPosition - 1, report: report)
+            startEntry: start.index, startPosition: start.recentEvents.nextPosition - 1, report: report)
         let blockDecoder = BlockDecoder { try? BlockCodec.payload(of: $0) }
         var failure: (any Error)?
         summary.report = try EventLog.scan(disk, from: start.index + 1) { entry in

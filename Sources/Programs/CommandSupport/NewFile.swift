@@ -29,7 +29,8 @@ package enum NewFile {
     }
 
     package static func isMountPoint(_ folder: String) -> Bool {
-        var (own, parent) = (stat(), stat())
+        var own = stat()
+        var parent = stat()
         return stat(folder, &own) == 0 && stat(folder + "/..", &parent) == 0 && own.st_dev != parent.st_dev
     }
 }

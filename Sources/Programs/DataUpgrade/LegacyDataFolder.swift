@@ -74,7 +74,8 @@ package enum LegacyDataFolder {
                 emptyPages += 1
                 continue
             }
-            (offset, emptyPages) = (start + UInt64(frame.length), 0)
+            offset = start + UInt64(frame.length)
+            emptyPages = 0
             guard frame.kind == blockFrame, offset <= size else { continue }
             let block = try disk.read(file, at: start, count: frame.length)
             for cluster in clusters {

@@ -7,7 +7,7 @@ extension OldBoards {
     /// The same jobs, counters and events as a state of format 2, after the entry `index`. Sessions are dropped: no client of
     /// 8e58e42 can talk to the new nodes.
     func converted(at index: UInt64, settings: EngineSettings) throws(BrokenInvariant) -> AppliedState {
-        let (history, lastEvents) = try linkedEvents(settings)
+        let (recentEvents, lastEvents) = try linkedEvents(settings)
         let used = Set(jobs.values.lazy.map(\.job.board))
         let boards = used.sorted()
         // Boards without jobs are no longer kept.
@@ -28,36 +28,41 @@ extension OldBoards {
             try restorer.add(saved(self[id], lastEvent: lastEvents[id]?.position ?? key.3))
         }
         // Owners now count towards the memory for complete jobs, and must not push any job out.
-        var (spare, previous) = (settings.limits.completedBytes - completed.bytes, 0 as UInt64)
+        var spare = settings.limits.completedBytes - completed.bytes
+        var previous = 0 as UInt64
         for id in completed.jobs {
             var record = self[id]
             if let event = lastEvents[id], let owner = event.owner, owner.utf8.count <= spare {
-                (record.job.owner, record.job.fence) = (owner, event.fence)
+                record.job.owner = owner
+                record.job.fence = event.fence
                 spare -= owner.utf8.count
             }
             // Without its event, the lowest position that keeps the order is no later than the true one.
             previous = lastEvents[id]?.position ?? max(previous + 1, record.job.position)
             try restorer.addCompleted(saved(record, lastEvent: previous))
         }
-        return AppliedState(machine: try restorer.finish(isCounted: false), history: history, index: index)
+        return AppliedState(machine: try restorer.finish(isCounted: false), recentEvents: recentEvents, index: index)
     }
 
     /// The events, each with the position of its job's previous one; and the last event of each job.
-    private func linkedEvents(_ settings: EngineSettings) throws(BrokenInvariant) -> (EventHistory, [JobID: JobEvent]) {
-        var history = EventHistory(capacity: settings.rememberedEvents, nextPosition: events.first?.position ?? lastPosition &+ 1)
+    private func linkedEvents(_ settings: EngineSettings) throws(BrokenInvariant) -> (RecentEvents, [JobID: JobEvent]) {
+        var recentEvents = RecentEvents(
+            capacity: settings.rememberedEvents, nextPosition: events.first?.position ?? lastPosition &+ 1)
         var last: [JobID: JobEvent] = [:]
         for event in events {
-            guard let id = event.job, event.position == history.nextPosition else { throw BrokenInvariant("an event is missing") }
+            guard let id = event.job, event.position == recentEvents.nextPosition else {
+                throw BrokenInvariant("an event is missing")
+            }
             // If earlier events are gone, the link to the job's posting says that its history is incomplete.
             let posted = jobs[id].map(\.job.position).flatMap { $0 < event.position ? $0 : nil }
             let previous = event.kind == .posted ? nil : last[id]?.position ?? posted
-            history.append([
+            recentEvents.append([
                 JobEvent(
                     position: event.position, kind: event.kind, time: event.time, board: event.board, job: id, name: event.name,
                     owner: event.owner, fence: event.fence, failure: event.failure, previous: previous)
             ])
             last[id] = event
         }
-        return (history, last)
+        return (recentEvents, last)
     }
 }

@@ -6,7 +6,8 @@ import HeapModule
 extension OldBoards {
     private static let defaultLease: UInt32 = 30_000
     private static let maxBoards = 65_536
-    private static let (claimAnswerBytes, postAnswerBytes) = (4 << 20, 5 << 20)
+    private static let claimAnswerBytes = 4 << 20
+    private static let postAnswerBytes = 5 << 20
     private static let maxCompleted = (jobs: 16_384, bytes: 64 << 20)
 
     // MARK: Posts
@@ -16,7 +17,8 @@ extension OldBoards {
     func plan(_ posted: [NewJob], on board: String, leaving: JobID? = nil) -> [NewJob]? {
         var new: [NewJob] = []
         // What each id and each new key of this post adds to the answer.
-        var (ids, newKeys) = ([JobID: (job: NewJob, bytes: Int)](), [String: Int]())
+        var ids = [JobID: (job: NewJob, bytes: Int)]()
+        var newKeys = [String: Int]()
         var total = 0
         for job in posted {
             let bytes: Int
@@ -45,7 +47,10 @@ extension OldBoards {
     mutating func insert(_ new: NewJob, on board: String) {
         func later(_ milliseconds: UInt64) -> JobTimestamp { now.adding(milliseconds: Int64(clamping: milliseconds)) }
         let rare = RareFields.changing(nil) {
-            ($0.book, $0.key, $0.leaseMilliseconds, $0.maxFailures) = (new.book, new.key, new.leaseMilliseconds, new.failureLimit)
+            $0.book = new.book
+            $0.key = new.key
+            $0.leaseMilliseconds = new.leaseMilliseconds
+            $0.maxFailures = new.failureLimit
             $0.notBefore = new.delayMilliseconds.map(later) ?? new.notBefore
             $0.expiresOn = new.expiresAfterMilliseconds.map(later)
         }
@@ -64,7 +69,10 @@ extension OldBoards {
 
     mutating func take(_ id: JobID, who: String, lease: UInt32?) {
         lastFence += 1
-        (self[id].isReady, self[id].job.state, self[id].job.owner, self[id].job.fence) = (false, .claimed, who, lastFence)
+        self[id].isReady = false
+        self[id].job.state = .claimed
+        self[id].job.owner = who
+        self[id].job.fence = lastFence
         if self[id].job.claimCount < .max { self[id].job.claimCount += 1 }
         startLease(id, lease)
         emit(.claimed, self[id].job)
@@ -72,12 +80,14 @@ extension OldBoards {
 
     /// Returns false if there was nothing to claim.
     mutating func claimNext(_ query: OldCommand.ClaimQuery) -> Bool {
-        var (count, bytes) = (0, 0)
+        var count = 0
+        var bytes = 0
         for priority in JobPriority.allCases where query.priorities.isEmpty || query.priorities.contains(priority) {
             let place = Place(board: query.board, priority: priority, name: query.name)
             while count < query.count, bytes < Self.claimAnswerBytes, let next = queues[place]?.popMin() {
                 guard let record = jobs[next.job], record.isReady, record.job.position == next.position else { continue }
-                (count, bytes) = (count + 1, bytes + Self.answerBytes(record.job))
+                count = count + 1
+                bytes = bytes + Self.answerBytes(record.job)
                 take(next.job, who: query.who, lease: query.lease)
             }
         }
@@ -96,7 +106,8 @@ extension OldBoards {
 
     private mutating func startLease(_ id: JobID, _ lease: UInt32?) {
         let end = now.adding(milliseconds: Int64(lease ?? self[id].job.leaseMilliseconds ?? Self.defaultLease))
-        (self[id].job.claimEnd, self[id].job.lastModified) = (.lease(until: end), now)
+        self[id].job.claimEnd = .lease(until: end)
+        self[id].job.lastModified = now
         arm(.lease, end, id)
     }
 
@@ -105,9 +116,8 @@ extension OldBoards {
         var delay = asked
         if let failure {
             let failures = held.failureCount == .max ? .max : held.failureCount + 1
-            (self[id].job.failureCount, self[id].job.rare) = (
-                failures, RareFields.changing(held.rare) { $0.lastFailure = failure }
-            )
+            self[id].job.failureCount = failures
+            self[id].job.rare = RareFields.changing(held.rare) { $0.lastFailure = failure }
             if let most = held.rare?.values.maxFailures, failures >= most {
                 release(id, to: .trashed)
                 return emit(.trashed, held, failure: failure)

@@ -50,7 +50,8 @@ struct OldBoards {
     private static let rememberedEvents = 100_000
 
     var now = JobTimestamp(milliseconds: 0)
-    var (lastPosition, lastFence): (UInt64, UInt64) = (0, 0)
+    var lastPosition: UInt64 = 0
+    var lastFence: UInt64 = 0
     /// Ids were unique across boards.
     var jobs: [JobID: Record] = [:]
     /// The number of jobs ever consumed, for every board.
@@ -127,7 +128,8 @@ struct OldBoards {
             return true
         }
         guard let record = jobs[timer.job], record.job.position == timer.number else { return false }
-        let (id, job) = (timer.job, record.job)
+        let id = timer.job
+        let job = record.job
         switch timer.kind {
         case .lease where job.leaseUntil?.milliseconds == timer.deadline:
             release(id, to: .unclaimed)
@@ -163,8 +165,12 @@ struct OldBoards {
 
     /// Ends the job's claim, if it has one. A job that leaves the board gives up its key and its expiry.
     mutating func release(_ id: JobID, to state: JobState) {
-        (self[id].job.state, self[id].job.lastModified, self[id].isReady) = (state, now, false)
-        (self[id].job.owner, self[id].job.fence, self[id].job.claimEnd) = (nil, nil, nil)
+        self[id].job.state = state
+        self[id].job.lastModified = now
+        self[id].isReady = false
+        self[id].job.owner = nil
+        self[id].job.fence = nil
+        self[id].job.claimEnd = nil
         guard state != .unclaimed else { return }
         self[id].expiryArmed = false
         if let key = self[id].job.key { keys[Place(board: self[id].job.board, name: key)] = nil }

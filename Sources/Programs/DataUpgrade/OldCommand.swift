@@ -39,7 +39,9 @@ struct OldCall {
 
 extension ByteReader {
     mutating func oldCall() throws(WireError) -> OldCall {
-        let (tag, session, sequence) = (try u8(), try varint(), try varint())
+        let tag = try u8()
+        let session = try varint()
+        let sequence = try varint()
         return OldCall(
             session: session, sequence: sequence, acknowledgedBelow: try sequence &- varint(), command: try oldCommand(tag))
     }
@@ -83,7 +85,8 @@ extension ByteReader {
     private mutating func oldNewJobs() throws(WireError) -> [NewJob] {
         var jobs: [NewJob] = []
         for _ in 0..<(try count(minimumSize: 20, maximum: .max)) {
-            let (flags, priority): (OldFlags, JobPriority) = (try OldFlags(&self, known: 7), try tag("priority"))
+            let flags: OldFlags = try OldFlags(&self, known: 7)
+            let priority: JobPriority = try tag("priority")
             var job = NewJob(id: try oldID(), name: try string(), details: try byteString(), priority: priority)
             if flags[0] { job.book = try oldBook() }
             if flags[1] { job.key = try string() }

@@ -6,7 +6,10 @@ import EventLog
 /// Its superblock remembered 128 earlier openings where there is now room for 96, so the oldest are hidden. Frames from before
 /// the remembered openings are still accepted.
 final class OldDisk: Disk {
-    private static let (copyBytes, countOffset, openingBytes, maxOpenings) = (4096, 488, 16, 96)
+    private static let copyBytes = 4096
+    private static let countOffset = 488
+    private static let openingBytes = 16
+    private static let maxOpenings = 96
 
     private let disk: any Disk
     private var superblock: FileID?

@@ -59,7 +59,8 @@ package struct OldFolder {
         let source = try BackupSource(on: disk, end: .last, fromOldest: true, version: "", time: 0) { _ in nil }
         defer { source.close() }
         var reader = BackupReader()
-        var (snapshot, boards) = (source.header.base.index > 0 ? OldSnapshot() : nil, OldBoards())
+        var snapshot = source.header.base.index > 0 ? OldSnapshot() : nil
+        var boards = OldBoards()
         while case let piece = try source.read(maxBytes: 1 << 20), !piece.isEmpty {
             reader.add(piece)
             while let part = try reader.next() {

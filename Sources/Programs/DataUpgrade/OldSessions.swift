@@ -18,7 +18,8 @@ struct OldSessions {
         }
     }
 
-    private static let (maxSessions, maxKept) = (65_536, 4096)
+    private static let maxSessions = 65_536
+    private static let maxKept = 4096
 
     var lastID: UInt64 = 0
     private(set) var all: [UInt64: Session] = [:]
@@ -39,7 +40,8 @@ struct OldSessions {
         guard var session = all.removeValue(forKey: call.session) else { return false }
         defer { all[call.session] = session }
         uses += 1
-        (session.lastUsed, session.use) = (now, uses)
+        session.lastUsed = now
+        session.use = uses
         guard call.acknowledgedBelow <= call.sequence else { return false }
         let isKept = session.kept.last ?? 0 >= call.sequence && session.kept.contains(call.sequence)
         let isNew = call.sequence >= max(1, session.floor) && !isKept

@@ -18,7 +18,8 @@ struct OldSnapshot {
     private var isAtStart = true
     private var section = Section.counters
     /// The items that are left in the section, and the outcomes that are left of its last session.
-    private var (items, outcomes): (UInt64, UInt64) = (0, 0)
+    private var items: UInt64 = 0
+    private var outcomes: UInt64 = 0
     private var session: UInt64 = 0
     private var boards: [String] = []
 
@@ -65,8 +66,10 @@ struct OldSnapshot {
             section = try record.tag("section")
             switch section {
             case .counters:
-                (_, state.now) = (try record.varint(), try record.oldTime())
-                (state.lastPosition, state.lastFence) = (try record.varint(), try record.varint())
+                _ = try record.varint()
+                state.now = try record.oldTime()
+                state.lastPosition = try record.varint()
+                state.lastFence = try record.varint()
                 state.sessions.lastID = try record.varint()
             case .end: _ = try record.view(record.remaining)
             default: items = try record.varint()
@@ -80,7 +83,8 @@ struct OldSnapshot {
             boards.append(try record.string())
             state.consumed[boards[boards.count - 1]] = try record.varint()
         case .jobs, .completed:
-            let (board, flags) = (Int(try record.varint32()), try OldFlags(&record, known: 2))
+            let board = Int(try record.varint32())
+            let flags = try OldFlags(&record, known: 2)
             guard boards.indices.contains(board) else { throw WireError("a job is on an unknown board") }
             let content = OldContent.converted(try record.u64())
             try add(
@@ -89,7 +93,8 @@ struct OldSnapshot {
         case .sessions:
             session = try record.varint()
             var saved = OldSessions.Session(ttl: try record.varint32(), lastUsed: try record.signedVarint())
-            (saved.floor, outcomes) = (try record.varint(), try record.varint())
+            saved.floor = try record.varint()
+            outcomes = try record.varint()
             state.add(saved, as: session)
         case .events: state.events.append(try record.oldEvent())
         case .counters, .end: break
@@ -116,11 +121,19 @@ struct OldSnapshot {
 extension ByteReader {
     fileprivate mutating func oldJob(on board: String) throws(WireError) -> Job {
         let flags = try OldFlags(&self, known: 11)
-        let (state, priority): (JobState, JobPriority) = (try tag("job state"), try tag("priority"))
-        let (id, name, details) = (try oldID(), try string(), try byteString())
-        let (createdOn, lastModified, position) = (try oldTime(), try oldTime(), try varint())
-        let (claims, failures) = (try varint32(), try varint32())
-        let (owner, fence, end) = (try flags[0] ? string() : nil, try flags[1] ? varint() : nil, try flags[2] ? oldTime() : nil)
+        let state: JobState = try tag("job state")
+        let priority: JobPriority = try tag("priority")
+        let id = try oldID()
+        let name = try string()
+        let details = try byteString()
+        let createdOn = try oldTime()
+        let lastModified = try oldTime()
+        let position = try varint()
+        let claims = try varint32()
+        let failures = try varint32()
+        let owner = try flags[0] ? string() : nil
+        let fence = try flags[1] ? varint() : nil
+        let end = try flags[2] ? oldTime() : nil
         var rare = RareFields.Values()
         if flags[3] { rare.book = try oldBook() }
         if flags[4] { rare.key = try string() }
@@ -138,7 +151,8 @@ extension ByteReader {
 
     fileprivate mutating func oldEvent() throws(WireError) -> JobEvent {
         let kinds: [JobEvent.Kind] = [.posted, .claimed, .extended, .abandoned, .failed, .leaseExpired, .consumed, .trashed]
-        let (flags, kind) = (try OldFlags(&self, known: 3), Int(try u8()) - 1)
+        let flags = try OldFlags(&self, known: 3)
+        let kind = Int(try u8()) - 1
         guard kinds.indices.contains(kind) else { throw WireError("unknown event \(kind + 1)") }
         return JobEvent(
             position: try varint(), kind: kinds[kind], time: try oldTime(), board: try string(), job: try oldID(),

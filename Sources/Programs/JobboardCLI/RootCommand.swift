@@ -33,7 +33,11 @@ struct RootCommand: AsyncParsableCommand {
                     WaitCommand.self, ParentsCommand.self, DependantsCommand.self, ExplainCommand.self, ExplainClaimCommand.self,
                 ]),
             CommandGroup(
-                name: "Workflows", subcommands: [SignalCommand.self, StepsCommand.self, StepCommand.self, ClockCommand.self]),
+                name: "Workflows",
+                subcommands: [
+                    SignalCommand.self, AskCommand.self, FollowCommand.self, LogsCommand.self, StepsCommand.self,
+                    AcceptCommand.self, StepCommand.self, EmitCommand.self, ClockCommand.self,
+                ]),
             CommandGroup(
                 name: "Maintenance",
                 subcommands: [

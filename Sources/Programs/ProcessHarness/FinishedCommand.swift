@@ -12,7 +12,8 @@ package struct FinishedCommand: Sendable {
     /// - Parameter words: the program, which is looked up in `searchPath`, and its arguments.
     package static func run(_ words: [String]) throws(CommandFailure) -> FinishedCommand {
         let nothing = open("/dev/null", O_RDONLY | O_CLOEXEC)
-        let (output, errors) = (try unnamedFile(), try unnamedFile())
+        let output = try unnamedFile()
+        let errors = try unnamedFile()
         defer { for file in [nothing, output, errors] { close(file) } }
         let pid = try Spawn.start(
             words, environment: ["PATH": searchPath], streams: Spawn.Streams(input: nothing, output: output, error: errors))

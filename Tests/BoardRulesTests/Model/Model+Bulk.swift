@@ -1,4 +1,5 @@
 import BoardRules
+import Primitives
 
 /// Bulk operations: the model looks at all jobs again in each step.
 extension Model {
@@ -14,7 +15,8 @@ extension Model {
 
     func startBulk(_ want: BulkRequest) throws {
         try require(board(want.board).exists, else: .notFound)
-        let (all, own) = (bulk.count(where: \.runs), bulk.count(where: { $0.runs && $0.want.board == want.board }))
+        let all = bulk.count(where: \.runs)
+        let own = bulk.count(where: { $0.runs && $0.want.board == want.board })
         try require(hasShare(of: limits.bulkOperations, all: all, own: own, adding: 1), else: .overloaded)
         emit(.bulkStarted, on: board(want.board))
         bulk.append(Bulk(id: position, want: want, resumesAt: now))
@@ -48,7 +50,9 @@ extension Model {
         var chosen: [Item] = []
         for item in remaining(of: operation) where chosen.count < most {
             operation.seen = item.position
-            if matches(item, operation.want), mayChange(item, operation.want.action) { chosen.append(item) }
+            if matches(item, operation.want), mayChange(item, operation.want.action), !leaves(item, operation.want) {
+                chosen.append(item)
+            }
         }
         let changed = chosen.count { change($0, operation.want.action) }
         operation.changed += changed
@@ -70,7 +74,8 @@ extension Model {
     }
 
     private func isLookedAt(_ item: Item, _ operation: Bulk) -> Bool {
-        let (want, wanted) = (operation.want, operation.want.filter.states)
+        let want = operation.want
+        let wanted = operation.want.filter.states
         guard item.position > operation.seen, item.position < operation.id,
             want.filter.priorities.isEmpty || want.filter.priorities.contains(item.priority)
         else { return false }
@@ -93,16 +98,40 @@ extension Model {
             case .name(let name): item.name == name
             case .group(let group): item.group == group
             case .waitsFor(let name): item.run.awaited.contains { ["*", $0.name, $0.signal].contains(name) }
-            case .failures(let least): item.failures >= least
+            case .failure(let text): item.lastFailure?.contains(text) == true
+            case .failures(let least): item.failures + item.run.seventh.stepFailures >= least
             case .running(let least): item.claim?.startedAt.map { now - $0 >= Int64(least) } ?? false
             default: true
             }
         }
     }
 
+    /// Whether a restore of this job would run one that was cancelled, or that may have run already.
+    private func leaves(_ item: Item, _ want: BulkRequest, isCalled: Bool = false) -> Bool {
+        guard format >= .seven, item.state == .trashed, want.action == .restore || want.action == .retry else { return false }
+        if !isCalled, let caller = item.run.caller, !item.run.isDetached,
+            caller.goneAs != nil || caller.state == .complete || caller.run.hookJob != nil
+        {
+            return true
+        }
+        let isCancelled = item.isCancelled || item.lastFailure == "cancelled"
+        note(.cancelledJobStays, if: isCancelled)
+        let word = isCancelled ? "cancelled" : item.lastFailure?.contains("outcome unknown: ") == true ? "unknown" : nil
+        if let word, !want.filter.terms.contains(.failure(containing: word)) { return true }
+        let reopened = entriesToReopen(of: item)
+        return item.run.entries.contains { entry in
+            guard entry.state == .reopened || reopened.contains(where: { $0 === entry }), let child = entry.child,
+                child.goneAs == nil, child.run.caller === item, canHaveKeyAgain(child)
+            else { return false }
+            let wasGivenUp = entry.state != .failed || child.lastEvent > item.lastEvent
+            return !(wasGivenUp && child.lastFailure == "cancelled") && leaves(child, want, isCalled: true)
+        }
+    }
+
     private func mayChange(_ item: Item, _ action: BulkAction) -> Bool {
         switch (item.state, action) {
         case (.claimed, _): action == .cancel
+        case (.unclaimed, .retry) where !item.run.backoffs.isEmpty: true
         case (.unclaimed, .retry): item.delayedUntil != nil && item.run.wait == nil && (item.failures > 0 || item.lostClaims > 0)
         case (.trashed, .restore), (.trashed, .retry): canRestore(item)
         default: true
@@ -123,7 +152,9 @@ extension Model {
         case (_, .set(let changes)): set(item, changes)
         default:
             emit(.changed, item)
+            item.run.isSetAside = false
             delay(item, until: now)
+            endBackoffsOfSteps(of: item, by: .backoffEndedByBulk)
         }
         return true
     }

@@ -14,7 +14,8 @@ extension Model {
         var children: [String: Item] = [:]
         let sources = formerNames(of: calls, in: format >= .six ? race : [], of: item)
         for step in calls { children[step.name] = sources[step.name].flatMap { earlierChild(of: $0, from: item, on: board) } }
-        let (again, fresh) = (calls.compactMap { children[$0.name] }, calls.filter { children[$0.name] == nil })
+        let again = calls.compactMap { children[$0.name] }
+        let fresh = calls.filter { children[$0.name] == nil }
         let lineage = Array(sequence(first: item) { $0.run.caller?.goneAs == nil ? $0.run.caller : nil })
         let callers = (format >= .five ? lineage : [item]).filter { $0.board === board }
         let steps = try plan(fresh.compactMap(\.child), on: board, callers: callers)
@@ -30,7 +31,8 @@ extension Model {
             if step.action == .insert, case .child(_, let isDetached) = call.action {
                 let above = lineage.filter { $0.board === board && $0.group != nil && $0.group == step.item.group }
                 step.item.run.depth = above.map { $0.run.depth + 1 }.max() ?? 0
-                (step.item.run.caller, step.item.run.isDetached) = (item, isDetached)
+                step.item.run.caller = item
+                step.item.run.isDetached = isDetached
                 note(.childOnOtherBoard, if: board !== item.board)
             }
             _ = carryOut(step)
@@ -98,24 +100,35 @@ extension Model {
     func endWorkflow(of item: Item) {
         tellCallers(of: item)
         if format >= .four { cancelling.append(item) }
-        if format >= .five { unwanted += item.run.pending.compactMap(\.child).filter { $0.run.caller !== item } }
+        if format >= .five { letGo(item.run.pending.compactMap(\.child).filter { $0.run.caller !== item }) }
+        for child in item.dependencies.compactMap(\.job) where format >= .seven && child.run.caller?.state == .trashed {
+            if child.run.caller?.run.pending.contains(where: { $0.child === child }) == true { letGo([child]) }
+        }
         guard var job = item.run.hook, item.run.hookJob == nil else { return }
         note(.hookFired)
         let later = observed.drop { $0.kind != .trashed || $0.job != item.id || $0.board != item.board.name }
         let posted = later.first { $0.kind == .posted && $0.name == Self.hookName }
         observed.removeAll { $0.position == later.first?.position }
-        (job.id, job.traceparent) = (posted?.job ?? JobID(high: .max, low: .max), item.traceparent)
+        job.id = posted?.job ?? JobID(high: .max, low: .max)
+        job.traceparent = item.traceparent
         if let run = item.run.fifth.cancelled, !run.isReset || run.hookJob == nil { item.run.fifth.cancelled?.hookJob = job.id }
         if let end = endOfRuns(before: item, hookPostedAt: now), now + Int64(job.delayMilliseconds ?? 0) < end {
             note(.hookHeldBack)
-            (job.notBefore, job.delayMilliseconds) = (JobTimestamp(milliseconds: end), nil)
+            job.notBefore = JobTimestamp(milliseconds: end)
+            job.delayMilliseconds = nil
             job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + UInt64(limits.windUpMilliseconds) }
         }
         let hook = Item(job, on: item.board, at: now)
         _ = carryOut(Step(action: .insert, item: hook, job: job), poster: item)
-        (hook.position, item.run.hookJob) = (posted?.position ?? position, hook.id)
+        hook.position = posted?.position ?? position
+        item.run.hookJob = hook.id
         promote(hook, to: 2)
         item.board.items.sort { $0.position < $1.position }
+    }
+
+    /// From format 7 on, not those that their posters have left to go on.
+    func letGo(_ children: [Item]) {
+        unwanted += children.filter { format < .seven || $0.run.caller?.goneAs == nil && $0.run.caller?.state != .complete }
     }
 
     /// Returns false if no child of a trashed job is left to cancel.
@@ -140,7 +153,8 @@ extension Model {
     private func isUnwanted(_ child: Item) -> Bool {
         guard child.isOnBoard, child.run.caller != nil, !child.run.isDetached else { return false }
         let isAwaited = boards.flatMap(\.items).filter(\.isOnBoard).flatMap(\.run.pending).contains { $0.child === child }
-        return format < .five || !isAwaited
+        let hasDependant = child.board.items.contains { $0.isOnBoard && $0.dependencies.contains { $0.job === child } }
+        return format < .five || !isAwaited && (format < .seven || !hasDependant)
     }
 
     func restore(_ item: Item, _ reset: StepReset) throws {
@@ -152,28 +166,42 @@ extension Model {
         case .fromStep(let name):
             note(.restoredFromStep)
             let end = item.run.entry(name)?.race ?? item.run.entries.prefix { $0.name != name }.count
+            drop(Array(item.run.entries[end...]), of: item, startsOver: false)
             item.run.entries = Array(item.run.entries.prefix(end))
         case .afresh:
             note(.restoredAfresh)
-            (item.run.entries, item.run.hasWaited, item.checkpoint, item.lastProgress) = ([], false, nil, nil)
+            drop(item.run.entries, of: item, startsOver: true)
+            item.run.entries = []
+            item.run.seventh.needsAttempts = false
+            item.run.hasWaited = false
+            item.checkpoint = nil
+            item.lastProgress = nil
         }
         restore(item)
     }
 
-    func reopenCalls(of item: Item) {
+    func entriesToReopen(of item: Item) -> [Entry] {
         let entries = item.run.entries
         let failed = entries.filter { entry in
-            guard entry.kind != .value, entry.state == .failed || entry.state == .timedOut else { return false }
+            if item.run.seventh.needsAttempts { return entry.hasFailed && !entry.isHandled }
+            guard entry.kind != .value, entry.hasFailed else { return false }
             note(.handledFailureStays, if: format >= .five && !entry.isUnhandled && hasGoneOn(item, after: entry))
             return entry.isUnhandled || entry.kind == .child && (format < .five || !hasGoneOn(item, after: entry))
         }
-        for entry in entries {
-            entry.isUnhandled = false
-            if failed.contains(where: { $0 === entry || $0.race != nil && $0.race == entry.race }) {
-                (entry.state, entry.order) = (.reopened, 0)
-            }
+        return entries.filter { entry in failed.contains { $0 === entry || $0.race != nil && $0.race == entry.race } }
+    }
+
+    func reopenCalls(of item: Item) {
+        let reopened = entriesToReopen(of: item)
+        for entry in reopened {
+            entry.state = .reopened
+            entry.order = 0
         }
-        (item.run.hookJob, item.run.fifth.overcome) = (nil, (0, 0))
+        for entry in item.run.entries { entry.isUnhandled = false }
+        withdrawAttempts(of: item, reopened: reopened)
+        item.run.seventh.stepFailures = 0
+        item.run.hookJob = nil
+        item.run.fifth.countsAtLastStep = (0, 0)
         if format >= .five, item.run.fifth.rank < 2 { item.run.fifth.rank = plainRank(of: item) }
     }
 }

@@ -16,7 +16,8 @@ extension Model {
     }
 
     func claimNext(_ want: ClaimNext) throws -> [Answer] {
-        let (board, most) = (board(want.board), min(count(of: want), try room(in: want.session)))
+        let board = board(want.board)
+        let most = min(count(of: want), try room(in: want.session))
         guard !board.stops(.claims, want.name) else { return [] }
         if want.stepSupport > .checkpoint { bringBack(for: want) }
         guard board.items.contains(where: \.isReady) else { return [] }
@@ -54,7 +55,8 @@ extension Model {
         }
         let byRank = want.prefersRanks || mayFillQuota(on: board(want.board))
         let ranked = fitting.map { item in
-            let (turn, line) = (turn(of: item), lineOrder(of: item))
+            let turn = turn(of: item)
+            let line = lineOrder(of: item)
             return (item: item, rank: (item.priority, turn.pass, turn.serial, byRank ? line.0 : 0, line.1))
         }
         guard let first = ranked.min(by: { $0.rank < $1.rank })?.item else { return nil }
@@ -85,10 +87,13 @@ extension Model {
         countClaim(of: item)
         move(item, to: .claimed)
         item.claim = Claim(owner: want.who, fence: fence, leaseUntil: lease, session: session)
-        (item.claim!.seesRaces, item.run.fifth.cancelled) = (want.stepSupport == .races, nil)
+        item.claim!.seesRaces = want.stepSupport >= .races
+        item.claim!.knowsAttempts = want.stepSupport == .attempts
+        item.run.fifth.cancelled = nil
         item.claim?.changedAt = now
         if format >= .six { item.claim?.startedAt = now }
         item.run.entries.removeAll(where: \.isLate)
+        voidDrafts(of: item)
         item.claim?.runUntil = item.new.maxRunMilliseconds.map { now + Int64($0) }
         return Answer(id: item.id, state: .claimed)
     }
@@ -121,8 +126,9 @@ extension Model {
         }
         var wait = delay.map { Int64($0) }
         if let failure {
-            (item.failures, item.lastFailure) = (item.failures + 1, failure)
-            let counted = item.failures - (item.isMaxFailuresDefault ? item.run.fifth.overcome.failures : 0)
+            item.failures = item.failures + 1
+            item.lastFailure = failure
+            let counted = item.failures - (item.isMaxFailuresDefault ? item.run.fifth.countsAtLastStep.failures : 0)
             guard counted < item.maxFailures ?? .max else {
                 return isByOwner ? trash(item, because: failure) : trashUnderOwner(item, because: failure)
             }
@@ -156,7 +162,7 @@ extension Model {
         }
         emit(.leaseExpired, item)
         item.lostClaims += 1
-        let counted = item.lostClaims - (item.new.maxLostClaims == nil ? item.run.fifth.overcome.lostClaims : 0)
+        let counted = item.lostClaims - (item.new.maxLostClaims == nil ? item.run.fifth.countsAtLastStep.lostClaims : 0)
         putBack(item, after: backoff(item, after: counted), isRetry: true)
         let most = item.new.maxLostClaims ?? 16
         if most > 0, counted >= most { trash(item, because: "claims lost") } else { expireIfOverdue(item) }
@@ -166,7 +172,8 @@ extension Model {
         note(.checkpointOutlastsClaim, if: item.checkpoint != nil)
         if isRetry { record(.failed, of: item) }
         if isRetry, item.board.settings.retryOrder == .last {
-            (item.turn, item.keepsTurn) = (position, false)
+            item.turn = position
+            item.keepsTurn = false
             if item.run.fifth.rank == 1, !item.run.hasWaited { item.run.fifth.rank = 0 }
             note(.retryLast)
         }
@@ -174,7 +181,7 @@ extension Model {
         delay(item, until: now + wait)
     }
 
-    private func backoff(_ item: Item, after count: Int) -> Int64 {
+    func backoff(_ item: Item, after count: Int) -> Int64 {
         let first = item.board.settings.firstBackoffMilliseconds ?? 1000
         let longest = item.board.settings.longestBackoffMilliseconds ?? max(first, 300_000)
         let full = (1..<count).reduce(min(first, longest)) { wait, _ in min(longest, 2 * wait) }
@@ -197,21 +204,28 @@ extension Model {
         }
         let item = try held(credential)
         let steps = try plan(followUps, on: board, consumed: item)
-        if format >= .five, !item.run.inbox.isEmpty { emit(.signalsLost, item) }
+        let lost = item.run.inbox.filter { $0.post == nil }
+        closeRequests(item.run.entries.compactMap(\.taken) + lost, of: item)
+        if format >= .five, !lost.isEmpty { emit(.signalsLost, item) }
         emit(.consumed, item)
         item.consume = item.claim.map { ($0, followUps) }
         board.items.removeAll { $0 === item }
         board.complete.append(item)
         move(item, to: .complete)
-        (item.details, item.lastProgress, item.checkpoint) = ([], nil, nil)
+        item.details = []
+        item.lastProgress = nil
+        item.checkpoint = nil
         let old = item.run
         item.run = Run(caller: old.caller, result: result ?? [], depth: old.depth)
+        item.run.seventh.stepFailures = old.seventh.stepFailures
         if old.fifth.earlierHooks.map(\.job).contains(where: isBeforeStart) {
-            (item.run.hook, item.run.fifth.earlierHooks) = (old.hook, old.fifth.earlierHooks)
+            item.run.hook = old.hook
+            item.run.fifth.earlierHooks = old.fifth.earlierHooks
         }
         record(.complete, of: item)
         tellCallers(of: item)
         for step in steps { _ = carryOut(step, poster: item) }
+        endOutput(of: item, successor: passOnSignals(of: old, from: item))
     }
 
     // MARK: Sessions

@@ -88,12 +88,14 @@ extension Model {
         try check("the parent group", job.parentGroup, item.parents == nil ? nil : item.new.afterGroup)
         try check("the poster", job.postedBy, item.parents?.poster?.id)
         try compareWorkflow(of: job, item)
+        if serial > 0 { try compareOutput(of: item, with: machine) }
         guard item.state == .unclaimed else { return }
         try check("the delay", max(job.notBefore?.milliseconds ?? now, now), item.delayedUntil ?? now)
         let given = Explainer(machine).explain(item.id, on: item.board.name)?.reasons ?? []
         // `ObstacleTests` has the reasons that are about other jobs.
         let kinds = Set(given.map { [.backoff, .cancelledRun].contains($0.kind) ? .delayed : $0.kind })
-        try check("the reasons to wait", kinds.subtracting([.descendantFailing, .cycle]), reasons(toWait: item))
+        try check(
+            "the reasons to wait", kinds.subtracting([.descendantFailing, .descendantUnclaimed, .cycle]), reasons(toWait: item))
     }
 
     private func compareRelated(on board: Board, with machine: BoardMachine) throws {
@@ -114,7 +116,7 @@ extension Model {
     }
 
     private func reasons(toWait item: Item) -> Set<WaitReason.Kind> {
-        var reasons = item.run.reasons
+        var reasons = item.run.reasons.union(conversationReasons(of: item))
         if item.delayedUntil != nil { reasons.insert(.delayed) }
         if !item.dependencies.isEmpty { reasons.insert(.after) }
         if item.board.stops(.claims, item.name) { reasons.insert(.paused) }
@@ -128,7 +130,8 @@ extension Model {
         try ModelDifference.check("the policies of \(board.name)", policies, board.policies)
         try ModelDifference.check("the groups of \(board.name)", page.groups.map(\.name), groups.map(\.name))
         for (status, group) in zip(page.groups, groups) {
-            let (items, name) = (group.items, "group \(group.name) on \(board.name)")
+            let items = group.items
+            let name = "group \(group.name) on \(board.name)"
             let counts = [JobState.unclaimed, .claimed, .trashed].map { state in items.count { $0.state == state } }
             try ModelDifference.check("the jobs of \(name)", [status.unclaimed, status.claimed, status.trashed], counts)
             try ModelDifference.check("the ready jobs of \(name)", status.ready, items.count(where: \.isReady))

@@ -10,7 +10,10 @@ extension Model {
         /// How it stood when the dependant last looked.
         var fate = Fate.pending
 
-        init(job: Item? = nil, group: String? = nil) { (self.job, self.group) = (job, group) }
+        init(job: Item? = nil, group: String? = nil) {
+            self.job = job
+            self.group = group
+        }
     }
 
     enum Fate: Equatable {
@@ -55,7 +58,8 @@ extension Model {
                     if new == .complete, dependency.group != nil, hasLostPart(item) { new = .purged }
                     let old = dependency.fate
                     guard new != old else { continue }
-                    (dependency.fate, hasChanged) = (new, true)
+                    dependency.fate = new
+                    hasChanged = true
                     if format >= .three, case .trashed(let before) = old, case .trashed(let left) = new, left < before {
                         continue
                     }

@@ -6,7 +6,7 @@ extension Model {
     struct Cancelled {
         var claim: Claim
         var until: Int64
-        var holdsRestore: Bool
+        var delaysRestore: Bool
         var isReset = false
         var hookJob: JobID?
     }
@@ -15,7 +15,7 @@ extension Model {
     struct FormatFive {
         var rank = 0
         var needsRaces = false
-        var overcome = (failures: 0, lostClaims: 0)
+        var countsAtLastStep = (failures: 0, lostClaims: 0)
         var cancelled: Cancelled?
         /// The names of the steps that a hook's job keeps.
         var undone: [String]?
@@ -47,17 +47,18 @@ extension Model {
     }
 
     func noteRecord(of entries: [Entry], by want: StepRequest, of item: Item) {
-        if !entries.isEmpty {
-            (item.run.fifth.overcome, item.run.fifth.rank) = ((item.failures, item.lostClaims), max(1, item.run.fifth.rank))
+        if !entries.isEmpty { item.run.fifth.rank = max(1, item.run.fifth.rank) }
+        if entries.contains(where: { !$0.isInternal }) {
+            item.run.fifth.countsAtLastStep = (item.failures, item.lostClaims)
             for entry in item.run.entries { entry.isUnhandled = false }
         }
-        for entry in want.unhandled.compactMap(item.run.entry) where entry.state == .failed || entry.state == .timedOut {
+        for entry in want.unhandled.compactMap(item.run.entry) where entry.hasFailed {
             entry.isUnhandled = true
         }
     }
 
     func hasGoneOn(_ item: Item, after failed: Entry) -> Bool {
-        item.run.entries.filter { !$0.isLate }.contains { entry in
+        item.run.entries.filter { !$0.isLate && !$0.isInternal }.contains { entry in
             entry.startedAt > failed.endedAt ?? 0
                 || entry.startedAt == failed.endedAt && entry.kind == .value && entry.order > failed.order
         }
@@ -66,12 +67,21 @@ extension Model {
     func continueJob(_ item: Item, with details: [UInt8], unread: [String]) {
         note(.continued)
         emit(.continued, item)
-        let taken = item.run.entries.filter { unread.contains($0.name) && $0.kind == .signal && $0.state == .done }
-        item.run.inbox = taken.sorted { $0.order < $1.order }.map { ($0.signal ?? "", $0.value) } + item.run.inbox
-        unwanted += item.run.pending.compactMap(\.child)
-        (item.run.entries, item.run.hasWaited, item.run.fifth.needsRaces) = ([], true, true)
-        (item.claims, item.expiresAt, item.details, item.checkpoint, item.turn) = (item.claims - 1, nil, details, nil, position)
-        item.run.fifth.overcome = (item.failures, item.lostClaims)
+        item.run.inbox = waits(unread, of: item).compactMap(\.taken) + item.run.inbox
+        closeRequests(item.run.entries.filter { !unread.contains($0.name) }.compactMap(\.taken), of: item)
+        continueOutput(of: item)
+        item.run.seventh.stepFailures = 0
+        item.run.seventh.needsAttempts = false
+        letGo(item.run.pending.compactMap(\.child))
+        item.run.entries = []
+        item.run.hasWaited = true
+        item.run.fifth.needsRaces = true
+        item.claims = item.claims - 1
+        item.expiresAt = nil
+        item.details = details
+        item.checkpoint = nil
+        item.turn = position
+        item.run.fifth.countsAtLastStep = (item.failures, item.lostClaims)
         if item.run.fifth.rank == 1 || item.run.caller != nil && !isAwaited(item) { item.run.fifth.rank = 0 }
         move(item, to: .unclaimed)
         item.lastProgress = nil
@@ -135,8 +145,8 @@ extension Model {
 
     func noteCancelledRun(of item: Item) {
         if let claim = item.claim, claim.seesRaces {
-            let holds = !item.run.entries.isEmpty || item.run.hook != nil
-            item.run.fifth.cancelled = Cancelled(claim: claim, until: now + limits.windUpMilliseconds, holdsRestore: holds)
+            let holds = !item.run.entries.isEmpty || item.run.hook != nil || claim.knowsAttempts
+            item.run.fifth.cancelled = Cancelled(claim: claim, until: now + limits.windUpMilliseconds, delaysRestore: holds)
         }
     }
 
@@ -158,7 +168,8 @@ extension Model {
             for step in new where !run.isReset {
                 let entry = add(step, to: item)
                 endIfPossible(entry, of: item)
-                (entry.isLate, item.run.fifth.cancelled!.holdsRestore) = (true, true)
+                entry.isLate = true
+                item.run.fifth.cancelled!.delaysRestore = true
             }
             if let undone = hook?.run.fifth.undone {
                 let all = undone + new.map(\.name).filter { !undone.contains($0) }
@@ -206,8 +217,17 @@ extension Model {
         return (kept ?? unfinishedChildren(of: item)).contains { child in
             child.goneAs == nil && child.run.caller === item && !child.run.isDetached && !others.contains { $0.child === child }
                 && (child.claim?.seesRaces == true && !(isRestored && item.state != .trashed) || unendedRun(of: child) != nil
-                    || hasRunsBelow(child, isRestored: isRestored))
+                    || runsByHook(of: child) ?? hasRunsBelow(child, isRestored: isRestored))
         }
+    }
+
+    /// From format 7 on, the hook of a trashed job answers for all below that job.
+    private func runsByHook(of item: Item) -> Bool? {
+        guard format >= .seven, item.state == .trashed, item.run.hookJob != nil else { return nil }
+        guard let hook = unfinishedHook(of: item), item.run.entries.contains(where: { $0.kind != .value || $0.state != .done })
+        else { return false }
+        if hook.delayedUntil == hook.postedAt + limits.windUpMilliseconds { return true }
+        return hook.isReady || hook.claims > 0 || hook.run.hasWaited ? false : nil
     }
 
     /// An older worker's run ends in the trash.

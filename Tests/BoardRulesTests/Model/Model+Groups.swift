@@ -12,7 +12,11 @@ extension Model {
         /// For each rate, when the claims so far are paid for, in microseconds.
         var paidAt: [Int64] = [0, 0, 0]
 
-        init(name: String, board: Board, serial: UInt64) { (self.name, self.board, self.serial) = (name, board, serial) }
+        init(name: String, board: Board, serial: UInt64) {
+            self.name = name
+            self.board = board
+            self.serial = serial
+        }
 
         /// Its unclaimed, claimed and trashed jobs, in posting order.
         var items: [Item] { board.items.filter { $0.group == name } }
@@ -169,7 +173,9 @@ extension Model {
 
     /// A claim moves the clock to the group's pass, and the pass on by one stride. It also counts against each rate.
     func countClaim(of item: Item) {
-        let (board, group, pass) = (item.board, group(of: item), turn(of: item).pass)
+        let board = item.board
+        let group = group(of: item)
+        let pass = turn(of: item).pass
         let clock = max(pass, board.turns.clock[item.priority] ?? 0)
         board.turns.clock[item.priority] = clock
         guard let group else {

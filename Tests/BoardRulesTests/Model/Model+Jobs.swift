@@ -5,8 +5,11 @@ import Primitives
 extension Model {
     /// Ends the job's claim, and replaces its delay.
     func move(_ item: Item, to state: JobState, until end: Int64? = nil) {
-        (item.state, item.claim, item.delayedUntil) = (state, nil, end)
-        (item.progress, item.lastProgress) = (nil, item.progress ?? item.lastProgress)
+        item.state = state
+        item.claim = nil
+        item.delayedUntil = end
+        item.lastProgress = item.progress ?? item.lastProgress
+        item.progress = nil
         if !item.isOnBoard { item.endedAt = now }
         updateGroup(of: item)
     }
@@ -38,9 +41,14 @@ extension Model {
     func set(_ item: Item, _ changes: JobChanges) {
         emit(.changed, item)
         rearrange(item, delayedUntil: changes.notBefore?.milliseconds ?? item.delayedUntil ?? now) {
-            (item.tags, item.priority) = (changes.tags ?? item.tags, changes.priority ?? item.priority)
-            if let most = changes.maxFailures { (item.maxFailures, item.isMaxFailuresDefault) = (most == 0 ? nil : most, false) }
+            item.tags = changes.tags ?? item.tags
+            item.priority = changes.priority ?? item.priority
+            if let most = changes.maxFailures {
+                item.maxFailures = most == 0 ? nil : most
+                item.isMaxFailuresDefault = false
+            }
         }
+        if changes.notBefore?.milliseconds ?? .max <= now { endBackoffsOfSteps(of: item, by: .backoffEndedBySet) }
     }
 
     /// A job that expires while it is claimed stays until its claim ends.
@@ -56,7 +64,8 @@ extension Model {
         if format >= .five, item.claim?.seesRaces == false { markDoubtfulFailures(of: item) }
         emit(.trashed, item)
         item.lastFailure = reason ?? item.lastFailure
-        (item.run.wait, item.run.isSetAside) = (nil, false)
+        item.run.wait = nil
+        item.run.isSetAside = false
         move(item, to: .trashed)
         record(.trashed, of: item)
         endWorkflow(of: item)
@@ -69,21 +78,23 @@ extension Model {
         try require(item.state != .complete, else: .unclaimable, by: .cancelOfComplete)
         note(.cancelOfClaimed, if: item.state == .claimed)
         if item.isOnBoard { return trashUnderOwner(item, because: "cancelled") }
+        item.isCancelled = format >= .seven
         guard followsDependency(item) else { return }
         note(.cancelInTrash)
         emit(.changed, item)
-        (item.followsDependency, item.lastFailure) = (false, "cancelled")
+        item.followsDependency = false
+        item.lastFailure = "cancelled"
     }
 
     func restorable(_ id: JobID, on board: String, hasReset: Bool = false) throws -> Item {
         let item = try find(id, on: board)
         try require(item.state == .trashed, else: .notTrashed)
-        try require(hasReset || item.run.hookJob == nil, else: .invalidArgument, by: .restoreNeedsReset)
+        try require(hasReset || !item.run.needsReset, else: .invalidArgument, by: .restoreNeedsReset)
         try require(canHaveKeyAgain(item), else: .duplicate)
         return item
     }
 
-    func canRestore(_ item: Item) -> Bool { item.run.hookJob == nil && canHaveKeyAgain(item) }
+    func canRestore(_ item: Item) -> Bool { !item.run.needsReset && canHaveKeyAgain(item) }
 
     func canHaveKeyAgain(_ item: Item) -> Bool {
         guard let key = item.new.key, !item.new.hasTimedKey else { return true }
@@ -92,17 +103,24 @@ extension Model {
 
     func restore(_ item: Item) {
         emit(.restored, item)
-        (item.failures, item.lostClaims, item.expiresAt, item.turn, item.hasLostKey) = (0, 0, nil, nil, false)
-        (item.keepsTurn, item.followsDependency) = (false, false)
+        item.failures = 0
+        item.lostClaims = 0
+        item.expiresAt = nil
+        item.turn = nil
+        item.hasLostKey = false
+        item.keepsTurn = false
+        item.followsDependency = false
+        item.isCancelled = false
         item.parents?.batch?.restoredAt = position
         reopenCalls(of: item)
         note(.restoredWaits, if: item.dependencies.contains { $0.fate != .pending })
-        move(item, to: .unclaimed, until: unendedRun(of: item).flatMap { $0.holdsRestore ? $0.until : nil })
+        move(item, to: .unclaimed, until: unendedRun(of: item).flatMap { $0.delaysRestore ? $0.until : nil })
     }
 
     func purge(_ item: Item) {
         // Its last event stays the one that ended it.
         emit(.purged, on: item.board, job: item.id)
+        deleteConversations(of: item)
         forget(item)
     }
 

@@ -41,7 +41,8 @@ extension Model {
 
     /// `poster`: the job whose follow-up it is.
     func carryOut(_ step: Step, poster: Item? = nil) -> Answer {
-        let (item, job) = (step.item, step.job)
+        let item = step.item
+        let job = step.job
         switch step.action {
         case .insert:
             insert(item, poster: poster)
@@ -53,12 +54,23 @@ extension Model {
             emit(.replaced, item)
             note(.replacesFailedJob, if: item.failures > 0)
             rearrange(item, delayedUntil: start(of: job, like: item)) {
-                (item.details, item.priority) = (job.details, job.priority)
+                item.details = job.details
+                item.priority = job.priority
                 guard format >= .two else { return }
-                (item.failures, item.lostClaims, item.lastFailure, item.lastProgress, item.turn) = (0, 0, nil, nil, nil)
-                (item.expiresAt, item.traceparent, item.checkpoint) = (expiry(of: job), job.traceparent, nil)
-                (item.run.entries, item.run.hook) = ([], job.onTrash)
-                (item.run.fifth.overcome, item.run.fifth.needsRaces) = ((0, 0), false)
+                item.failures = 0
+                item.lostClaims = 0
+                item.lastFailure = nil
+                item.lastProgress = nil
+                item.turn = nil
+                item.expiresAt = expiry(of: job)
+                item.traceparent = job.traceparent
+                item.checkpoint = nil
+                drop(item.run.entries, of: item, startsOver: true)
+                item.run.entries = []
+                item.run.seventh.stepFailures = 0
+                item.run.hook = job.onTrash
+                item.run.fifth.countsAtLastStep = (0, 0)
+                item.run.fifth.needsRaces = false
                 item.run.fifth.cancelled?.isReset = true
                 if item.run.fifth.rank == 1 { item.run.fifth.rank = 0 }
             }
@@ -74,7 +86,9 @@ extension Model {
 
     private func insert(_ item: Item, poster: Item?) {
         emit(.posted, item)
-        (item.position, item.expiresAt, item.dependencies) = (position, expiry(of: item.new), dependencies(of: item))
+        item.position = position
+        item.expiresAt = expiry(of: item.new)
+        item.dependencies = dependencies(of: item)
         if format >= .three { joinParents(item, poster: poster) }
         item.board.items.append(item)
         var keyEnd = item.new.keyMilliseconds.map { now + Int64($0) }
@@ -99,14 +113,19 @@ extension Model {
 
     private func haveSameContent(_ one: NewJob, _ other: NewJob) -> Bool {
         var other = other
-        (other.onConflict, other.traceparent) = (one.onConflict, one.traceparent)
+        other.chosenConflict = one.chosenConflict
+        other.traceparent = one.traceparent
         return one == other
     }
 
     /// Whether a post of the job would change nothing.
     func isKnown(_ job: NewJob, on board: Board) -> Bool {
         if let old = board.item(job.id) { return haveSameContent(old.new, job) }
-        return job.onConflict == .same && job.key.flatMap { holder(of: $0, on: board) } != nil
+        return job.onConflict == .same && job.key.flatMap { holder(of: $0, on: board) }.map { fits(job, $0) } == true
+    }
+
+    func fits(_ job: NewJob, _ holder: Item) -> Bool {
+        format < .seven || job.chosenConflict == .same || holder.goneAs != nil || holder.name == job.name
     }
 
     // MARK: Keys
@@ -129,6 +148,7 @@ extension Model {
     }
 
     private func resolve(_ job: NewJob, against holder: Item) throws -> Step {
+        try require(fits(job, holder), else: .duplicate, by: .keyOfOtherName)
         if job.onConflict == .same { return Step(action: .nothing, item: holder, job: job) }
         try require(job.onConflict != .refuse && holder.state == .unclaimed, else: .duplicate)
         try require(!holder.run.hasWaited, else: .duplicate, by: .keyOfWorkflow)

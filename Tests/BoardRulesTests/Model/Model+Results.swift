@@ -52,7 +52,11 @@ extension Model {
         guard let group = item.group else { return }
         let own = series(of: group, on: item.board) ?? Series(isUncertain: false)
         note(.nextBatch, if: own.isClosed)
-        if own.isClosed { (own.start, own.isClosed, own.isUncertain) = (own.parts.count, false, false) }
+        if own.isClosed {
+            own.start = own.parts.count
+            own.isClosed = false
+            own.isUncertain = false
+        }
         own.parts.append(item)
         item.board.series[group] = own
     }

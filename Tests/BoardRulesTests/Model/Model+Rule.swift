@@ -24,11 +24,23 @@ extension Model {
         case broughtBack, oldWorkerRefused
         // From format 5 on.
         case withdrawn, childLetGo, continued, hookHeldBack, recordedLate, handledFailureStays, onlyRanked
+        // From format 7 on.
+        case keyOfOtherName, cancelledJobStays
+        // Those of conversations, which have runs of their own.
+        case repeatedValues, gap, voidByRun, tooManyTopics, marked, noRoomForMark, voidByFailure, voidByClaim, voidByRestore
+        case jobOverBudget, allOverBudget, outputGivenUp, outputPurged, startedBySignal, postToKeyHolder, signalsReturned,
+            successor
+        case futileSuccessor, takenOver, repeatedRequest, otherRequest, answered, refusedRequest, unanswered, requestInTrash
+        case requestMoved, requestPurged, answerForgotten, stepFailed, backoffEndedBySet, backoffEndedByBulk
+
+        static let ofConversations = Set(allCases.drop { $0 != .repeatedValues })
 
         static func all(in format: DataFormat) -> Set<Rule> {
             if format == .one { return Set(allCases.prefix { $0 != .maxDelay }) }
-            let end: Rule? = format == .two ? .cancelOfClaimed : format == .three ? .fillsUp : format == .four ? .withdrawn : nil
-            return Set(allCases.prefix { $0 != end })
+            let ends: [DataFormat: Rule] = [
+                .two: .cancelOfClaimed, .three: .fillsUp, .four: .withdrawn, .five: .keyOfOtherName, .six: .keyOfOtherName,
+            ]
+            return Set(allCases.prefix { $0 != ends[format, default: .repeatedValues] })
         }
     }
 

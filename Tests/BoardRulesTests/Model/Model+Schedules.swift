@@ -9,7 +9,9 @@ extension Model {
         /// The position of its last change.
         var revision: UInt64 = 0
         var due: Int64 = 0
-        var (runs, missed, skipped): (UInt64, UInt64, UInt64) = (0, 0, 0)
+        var runs: UInt64 = 0
+        var missed: UInt64 = 0
+        var skipped: UInt64 = 0
         var lastOutcome: ScheduleOutcome?
         var lastSuccess: JobTimestamp?
 
@@ -22,7 +24,8 @@ extension Model {
         let timetable = old ?? Timetable(schedule)
         emit(.changed, on: board)
         if old?.schedule.timing != schedule.timing { timetable.due = now + 1 }
-        (timetable.schedule, timetable.revision) = (schedule, position)
+        timetable.schedule = schedule
+        timetable.revision = position
         board.schedules[schedule.name] = timetable
     }
 
@@ -30,7 +33,9 @@ extension Model {
         let timetable = try unwrap(board.schedules[name], else: .notFound)
         guard timetable.isPaused != isPaused else { return }
         emit(.changed, on: board)
-        (timetable.isPaused, timetable.revision, timetable.due) = (isPaused, position, now + 1)
+        timetable.isPaused = isPaused
+        timetable.revision = position
+        timetable.due = now + 1
     }
 
     func deleteSchedule(_ name: String, on board: Board) throws {
@@ -45,7 +50,9 @@ extension Model {
             timetable.due == step.due.milliseconds, step.runs.allSatisfy({ $0.milliseconds <= now })
         else { return note(.staleStep) }
         if !step.runs.isEmpty, format >= .three { supersedeFailingRun(of: timetable, on: board) }
-        var (ids, refused, skipped) = (ids[...], 0 as UInt64, 0 as UInt64)
+        var ids = ids[...]
+        var refused = 0 as UInt64
+        var skipped = 0 as UInt64
         for _ in step.runs {
             do {
                 _ = try runSchedule(step.name, on: board, id: ids.first)
@@ -82,12 +89,14 @@ extension Model {
 
     func runSchedule(_ name: String, on board: Board, id: JobID?) throws -> Answer {
         let timetable = try unwrap(board.schedules[name], else: .notFound)
-        let (live, overlap) = (board.items.filter { $0.schedule == name && $0.isOnBoard }, timetable.schedule.overlap)
+        let live = board.items.filter { $0.schedule == name && $0.isOnBoard }
+        let overlap = timetable.schedule.overlap
         var job = timetable.schedule.job
         job.id = id ?? JobID(high: .max, low: .max)
         if overlap != .allow, let earlier = live.first {
             try require(overlap == .queueOne && live.count == 1, else: .duplicate, by: .runSkipped)
-            (job.after, job.afterFailed) = ([earlier.id], .run)
+            job.after = [earlier.id]
+            job.afterFailed = .run
             note(.runQueued)
         }
         let answer = try post([job], on: board)[0]

@@ -47,6 +47,7 @@ extension Model {
         var session: UInt64?
         var runUntil: Int64?
         var seesRaces = false
+        var knowsAttempts = false
         var isLast = false
         var changedAt: Int64 = 0
         /// Nil if it was made before format 6.
@@ -81,10 +82,14 @@ extension Model {
         var parents: Parents?
         /// It came to the trash because a dependency did, and may come back with it.
         var followsDependency = false
+        /// It was cancelled when it was in the trash already.
+        var isCancelled = false
         /// It is complete, and remembered only for the jobs that were posted after it.
         var isPinned = false
         var checkpoint: [UInt8]?
-        var (claims, failures, lostClaims) = (0, 0, 0)
+        var claims = 0
+        var failures = 0
+        var lostClaims = 0
         var lastFailure: String?
         var progress, lastProgress: [UInt8]?
         // What can be changed after the post.
@@ -105,11 +110,19 @@ extension Model {
         var run = Run()
 
         init(_ new: NewJob, on board: Board, at now: Int64) {
-            (self.new, self.board, postedAt) = (new, board, now)
-            (id, name, group) = (new.id, new.name, new.group)
-            (priority, details, maxFailures) = (new.priority, new.details, new.maxFailures)
+            self.new = new
+            self.board = board
+            postedAt = now
+            id = new.id
+            name = new.name
+            group = new.group
+            priority = new.priority
+            details = new.details
+            maxFailures = new.maxFailures
             isMaxFailuresDefault = new.isMaxFailuresDefault
-            (tags, traceparent, run.hook) = (new.tags, new.traceparent, new.onTrash)
+            tags = new.tags
+            traceparent = new.traceparent
+            run.hook = new.onTrash
         }
 
         var isOnBoard: Bool { state == .unclaimed || state == .claimed }

@@ -5,7 +5,8 @@ import Primitives
 extension Model {
     /// A step.
     final class Entry {
-        let name: String
+        /// A mark gets its number from the machine, at the next comparison.
+        var name: String
         var kind = JobStep.Kind.value
         var state = JobStep.State.pending
         var value: [UInt8] = []
@@ -22,8 +23,19 @@ extension Model {
         var isUnhandled = false
         var isLate = false
         var digest: UInt64 = 0
+        var taken: Signal?
+        var attemptOf: String?
+        var isHandled = false
+        /// In a mark: the first serial of the output that it stands for.
+        var emittedFrom: Int?
 
         init(_ name: String) { self.name = name }
+
+        var hasFailed: Bool { state == .failed || state == .timedOut }
+        var isInternal: Bool { attemptOf != nil || emittedFrom != nil }
+        var reason: WaitReason.Kind {
+            attemptOf != nil ? .stepBackoff : kind == .sleep ? .sleep : kind == .signal ? .signal : .children
+        }
     }
 
     /// What a job has of a workflow.
@@ -31,7 +43,7 @@ extension Model {
         var caller: Item?
         var result: [UInt8] = []
         var entries: [Entry] = []
-        var inbox: [(name: String, value: [UInt8])] = []
+        var inbox: [Signal] = []
         var wait: (entries: [Entry], needsAll: Bool)?
         var hasWaited = false
         var isSetAside = false
@@ -41,6 +53,7 @@ extension Model {
         var hook: NewJob?
         var hookJob: JobID?
         var fifth = FormatFive()
+        var seventh = FormatSeven()
 
         func entry(_ name: String) -> Entry? { entries.first { $0.name == name } }
 
@@ -51,11 +64,12 @@ extension Model {
         var hidesSteps: Bool { hasWaited || entries.contains { $0.state != .done } }
 
         func isMisread(with stepSupport: StepSupport) -> Bool {
-            stepSupport < .races && fifth.needsRaces || stepSupport == .checkpoint && hidesSteps
+            stepSupport < .attempts && seventh.needsAttempts || stepSupport < .races && fifth.needsRaces
+                || stepSupport == .checkpoint && hidesSteps
         }
         var reasons: Set<WaitReason.Kind> {
             if isSetAside { return [.needsNewerWorker] }
-            return Set(awaited.map { $0.kind == .sleep ? .sleep : $0.kind == .signal ? .signal : .children })
+            return Set(awaited.map(\.reason))
         }
     }
 
@@ -75,10 +89,16 @@ extension Model {
         let winner = want.isRace ? immediateWinner(among: new, of: item) : nil
         let wanted = new.filter { $0.child != nil && winner == nil }
         let calls = try call(wanted, in: want.isRace ? new : [], from: item, on: board(want.boardOfChildren))
+        if want.recordsErrors { beginAttempts(of: item) }
+        settleOutput(of: item, before: new, waits: want.wait != nil, hasRoom: count < limits.steps)
         let added = new.map { add($0, to: item, child: calls.children[$0.name], on: want.boardOfChildren) }
         if want.isRace { race(added, of: item) }
         for entry in added where winner ?? entry.name == entry.name { endIfPossible(entry, of: item) }
         if format >= .five { noteRecord(of: added, by: want, of: item) }
+        noteFailures(among: new, of: item)
+        for step in new {
+            close(step.answer?.request, of: item, as: step.answer?.refuses == true ? .refused : .answered, step.value)
+        }
         if let wait = want.wait { suspend(item, for: wait) } else { emit(.extended, item) }
         reviveDependants(of: calls.restored, order: observed.filter { $0.kind == .restored }.compactMap(\.job))
     }
@@ -86,7 +106,9 @@ extension Model {
     /// `endIfPossible` must follow.
     func add(_ step: NewStep, to item: Item, child: Item? = nil, on board: String = "") -> Entry {
         let entry = Entry(step.name)
-        (entry.startedAt, entry.value, entry.digest) = (now, step.value, step.digest)
+        entry.startedAt = now
+        entry.value = step.value
+        entry.digest = step.digest
         switch step.deadline {
         case .after(let milliseconds): entry.until = now + Int64(milliseconds)
         case .at(let time): entry.until = time.milliseconds
@@ -96,9 +118,18 @@ extension Model {
         case .value: entry.state = .done
         case .error: entry.state = .failed
         case .unstored: entry.state = .unstored
-        case .sleep, .attempt: entry.kind = .sleep
-        case .signal(let name, _): (entry.kind, entry.signal) = (.signal, name)
-        case .child: (entry.kind, entry.child, entry.childBoard) = (.child, child, board)
+        case .sleep: entry.kind = .sleep
+        case .attempt(let name, _, let delay):
+            entry.kind = .sleep
+            if delay == nil { entry.until = now + backoff(item, after: item.run.failedAttempts(of: name) + 1) }
+            entry.attemptOf = name
+        case .signal(let name, _):
+            entry.kind = .signal
+            entry.signal = name
+        case .child:
+            entry.kind = .child
+            entry.child = child
+            entry.childBoard = board
         }
         if entry.kind != .value { item.run.hasWaited = true }
         if let place = item.run.entries.firstIndex(where: { $0.name == step.name }) {
@@ -113,19 +144,27 @@ extension Model {
         if entry.kind == .value { return end(entry, of: item, as: entry.state, entry.value) }
         if entry.state == .pending, let oldest = item.run.inbox.firstIndex(where: { $0.name == entry.signal }) {
             note(.signalFromInbox)
-            end(entry, of: item, as: .done, item.run.inbox.remove(at: oldest).value)
+            take(item.run.inbox.remove(at: oldest), by: entry, of: item)
         }
         endIfChildHasEnded(entry, of: item)
         endIfDue(entry, of: item)
     }
 
+    private func take(_ signal: Signal, by entry: Entry, of item: Item) {
+        entry.taken = signal
+        end(entry, of: item, as: .done, signal.value)
+    }
+
     func end(_ entry: Entry, of item: Item, as state: JobStep.State, _ value: [UInt8] = []) {
-        (entry.state, entry.value, entry.endedAt) = (state, value, now)
+        entry.state = state
+        entry.value = value
+        entry.endedAt = now
         if format >= .five { entry.order = 1 + (item.run.entries.map(\.order).max() ?? 0) }
         for loser in item.run.pending where entry.race != nil && loser.race == entry.race {
             note(.withdrawn)
-            (loser.state, loser.endedAt) = (.withdrawn, now)
-            if let child = loser.child { unwanted.append(child) }
+            loser.state = .withdrawn
+            loser.endedAt = now
+            if let child = loser.child { letGo([child]) }
         }
     }
 
@@ -133,7 +172,9 @@ extension Model {
 
     private func suspend(_ item: Item, for wait: StepWait) {
         emit(.suspended, item)
-        (item.claims, item.expiresAt, item.run.hasWaited) = (item.claims - 1, nil, true)
+        item.claims = item.claims - 1
+        item.expiresAt = nil
+        item.run.hasWaited = true
         if format >= .five { item.run.fifth.rank = max(1, item.run.fifth.rank) }
         item.run.wait = (item.run.entries.filter { wait.names.contains($0.name) }, wait.needsAll)
         move(item, to: .unclaimed)
@@ -155,7 +196,7 @@ extension Model {
     private func endIfDue(_ entry: Entry, of item: Item) {
         guard entry.state == .pending, let until = entry.until, until <= now else { return }
         note(entry.kind == .sleep ? .sleepEnds : .timeout)
-        end(entry, of: item, as: entry.kind == .sleep ? .done : .timedOut)
+        end(entry, of: item, as: entry.kind == .sleep ? .done : .timedOut, entry.value)
     }
 
     func endWaits(of item: Item) {
@@ -163,25 +204,46 @@ extension Model {
         wakeIfDone(item)
     }
 
-    func send(_ signal: String, _ value: [UInt8], to target: SignalTarget, on name: String) throws {
-        let item: Item
+    // MARK: Signals
+
+    func send(_ name: String, _ value: [UInt8], to target: SignalTarget, on board: String) throws {
+        let item = try find(target, on: board)
+        // Only a held job can be accepted, and holds are not modelled.
+        try require(name != JobStep.acceptedPrefix || format < .seven || !item.isOnBoard, else: .invalidArgument)
+        let signal = Signal(name: name, value: value)
+        try admit(signal, to: item)
+        deliver(signal, to: item)
+    }
+
+    func find(_ target: SignalTarget, on name: String) throws -> Item {
         switch target {
-        case .job(let id): item = try find(id, on: name)
+        case .job(let id): return try find(id, on: name)
         case .key(let key):
-            item = try unwrap(holder(of: key, on: board(name)), else: .notFound)
+            let item = try unwrap(holder(of: key, on: board(name)), else: .notFound)
             try require(item.goneAs == nil, else: .notFound)
             note(.signalByKey)
+            return item
         }
+    }
+
+    func admit(_ signal: Signal, to item: Item) throws {
         try require(item.isOnBoard, else: .unclaimable, by: .signalTooLate)
-        guard let entry = item.run.pending.first(where: { $0.signal == signal }) else {
-            try require(item.run.inbox.count < limits.inboxSignals, else: .quotaExceeded, by: .inboxFull)
-            try require(item.run.entries.count + item.run.inbox.count < limits.steps - limits.steps / 64, else: .tooLarge)
-            emit(.signalled, item)
-            return item.run.inbox.append((signal, value))
+        guard !item.run.pending.contains(where: { $0.signal == signal.name }) else { return }
+        try require(item.run.inbox.count < limits.inboxSignals, else: .quotaExceeded, by: .inboxFull)
+        try require(hasRoom(for: 1, in: item), else: .tooLarge)
+    }
+
+    func hasRoom(for signals: Int, in item: Item) -> Bool {
+        item.run.entries.count + item.run.inbox.count + signals <= limits.steps - limits.steps / 64
+    }
+
+    func deliver(_ signal: Signal, to item: Item) {
+        emit(.signalled, item)
+        guard let entry = item.run.pending.first(where: { $0.signal == signal.name }) else {
+            return item.run.inbox.append(signal)
         }
         note(.signalToWait)
-        emit(.signalled, item)
-        end(entry, of: item, as: .done, value)
+        take(signal, by: entry, of: item)
         wakeIfDone(item)
     }
 
@@ -211,6 +273,9 @@ extension Model {
             try ModelDifference.check("\(what()) of job \(item.id.low) on \(item.board.name)", machine, model)
         }
         let run = item.run
+        for (step, entry) in zip(job.steps, run.entries) where entry.name == JobStep.emittedPrefix {
+            if step.name.hasPrefix(entry.name) { entry.name = step.name }
+        }
         try check("the steps", job.steps.map(\.name), run.entries.map(\.name))
         for (step, entry) in zip(job.steps, run.entries) {
             try check("the kind of step \(step.name)", step.kind, entry.kind)
@@ -228,6 +293,9 @@ extension Model {
         }
         try check("the signals", job.signals.map(\.name), run.inbox.map { $0.name })
         try check("the signals' values", job.signals.map(\.value), run.inbox.map { $0.value })
+        try check("the requests", job.steps.map(\.request), run.entries.map { $0.taken?.request })
+        try check("the requests in the inbox", job.signals.map(\.request), run.inbox.map(\.request))
+        try check("the failures of steps", job.stepFailures, run.seventh.stepFailures)
         try check("the awaited steps", job.suspension?.count ?? 0, run.awaited.count)
         try check("the first awaited step", job.suspension?.step.name, run.awaited.first?.name)
         try check("the caller", job.calledBy?.position, run.caller?.position)
@@ -235,7 +303,7 @@ extension Model {
         try check("the job of the hook", job.onTrashJob, run.hookJob)
         try check("whether it has waited", job.workflow?.values.hasWaited ?? false, run.hasWaited)
         try check("the rank", Int(job.workflow?.values.rank ?? 0), run.fifth.rank)
-        try check("the overcome failures", job.overcomeFailures, run.fifth.overcome.failures)
+        try check("the overcome failures", job.overcomeFailures, run.fifth.countsAtLastStep.failures)
         try check("the steps to undo", job.workflow?.values.undone?.map(\.name), run.fifth.undone)
     }
 }

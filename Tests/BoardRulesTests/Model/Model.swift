@@ -42,15 +42,26 @@ final class Model {
     var cancelling: [Item] = []
     /// The children that a caller has stopped waiting for.
     var unwanted: [Item] = []
+    /// From format 7 on, the series of the boards that were removed.
+    private var shelved: [String: [String: Series]] = [:]
+    var outputs: [Output] = []
+    var requests: [Request] = []
+    /// Orders output and answers.
+    var serial = 0
     /// The rules that have decided something so far.
     var reached: Set<Rule> = []
 
-    init(limits: BoardLimits, format: DataFormat, now: Int64) { (self.limits, self.format, self.now) = (limits, format, now) }
+    init(limits: BoardLimits, format: DataFormat, now: Int64) {
+        self.limits = limits
+        self.format = format
+        self.now = now
+    }
 
     /// Any name has a board here; see `Board.exists`.
     func board(_ name: String) -> Board {
         if let board = boards.first(where: { $0.name == name }) { return board }
         boards.append(Board(name: name))
+        boards[boards.count - 1].series = shelved[name] ?? [:]
         return boards[boards.count - 1]
     }
 
@@ -109,6 +120,9 @@ final class Model {
             let item = try held(claim)
             item.claim?.isLast = true
             extend(item, lease: lease, progress: progress, checkpoint: checkpoint)
+        case .workflow(.send(let want)): return try send(want)
+        case .workflow(.emit(let want)): try store(want)
+        case .workflow(.record(let want)) where !want.unread.isEmpty: try returnSignals(want.unread, of: try held(want.claim))
         case .workflow(.record(let want)):
             if want.wait != nil { try require((try? held(want.claim))?.claim?.isLast != true, else: .invalidArgument) }
             try record(want)
@@ -131,7 +145,8 @@ final class Model {
         case .release(let name, let id, let reason, let toTrash):
             let item = try find(id, on: name)
             try require(item.state == .claimed, else: .notClaimed)
-            let text = toTrash ? reason : "outcome unknown: released" + (reason.isEmpty ? "" : ": " + reason)
+            let isUnknown = item.claim?.isLast == true && (!toTrash || format >= .seven)
+            let text = !isUnknown ? reason : "outcome unknown: released" + (reason.isEmpty ? "" : ": " + reason)
             if toTrash || item.claim?.isLast == true { trashUnderOwner(item, because: text) } else { release(item) }
         case .trash(let credential, let reason):
             let item = try find(credential.job, on: credential.board)
@@ -151,7 +166,7 @@ final class Model {
         case .startBulk(let want): try startBulk(want)
         case .cancelBulk(let id): try cancelBulk(id)
         case .stepBulk(let id, let changes): stepBulk(id, changes: changes, order: jobs(.restored))
-        case .openOwningSession(let key, _, _): openSession(key)
+        case .openOwningSession(let key, _, _, _): openSession(key)
         case .closeOwningSession(let key): closeSession(key)
         case .expireSession(let number): try expireSession(number)
         case .register(let entity, let key): try register(entity, key)
@@ -217,6 +232,7 @@ final class Model {
         }
         forgetShared()
         for board in boards { releasePins(on: board) }
+        for board in boards where !board.exists && format >= .seven { shelved[board.name] = board.series }
         boards.removeAll { !$0.exists }
     }
 }

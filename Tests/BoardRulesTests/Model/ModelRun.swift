@@ -26,19 +26,38 @@ struct ModelRun {
     private var reopened: Set<String> = []
 
     /// Most seeds lower some limits. A low `namesAtOnce` makes name indexes incomplete; they are then built at a random pace
-    /// between the commands.
-    init(seed: UInt64, history: FormatHistory) {
+    /// between the commands. `conversations`: see `CommandMaker`.
+    init(seed: UInt64, history: FormatHistory, conversations: Int = 0) {
         let format = history.first
         var limits = BoardLimits()
-        (limits.sessionClaims, limits.bulkOperations, limits.endedBulkOperations, limits.groupRules) = (4, 3, 2, 4)
+        limits.sessionClaims = 4
+        limits.bulkOperations = 3
+        limits.endedBulkOperations = 2
+        limits.groupRules = 4
         if seed % 3 > 0 { limits.namesAtOnce = Int(seed % 4) }
-        if seed % 2 == 1 { (limits.dependantsPerBlock, limits.groups) = (2, format >= .three ? 5 : 7) }
+        if seed % 2 == 1 {
+            limits.dependantsPerBlock = 2
+            limits.groups = format >= .three ? 5 : 7
+        }
         if seed % 3 != 1, history.last >= .three { limits.completedJobs = 8 }
-        if seed % 4 == 0 { (limits.exchangeBytes, limits.exchangeKeptBytes) = (1000, 600) }
-        (limits.steps, limits.stepsAtOnce, limits.inboxSignals, limits.callers, limits.copiedResultBytes) = (6, 4, 2, 2, 12)
+        if seed % 4 == 0 {
+            limits.exchangeBytes = 1000
+            limits.exchangeKeptBytes = 600
+        }
+        limits.steps = 6
+        limits.stepsAtOnce = 4
+        limits.inboxSignals = 2
+        limits.callers = 2
+        limits.copiedResultBytes = 12
         limits.windUpMilliseconds = 5000
         limits.idempotencyMilliseconds = 1...ModelKeys.lifetime
+        limits.lowerForConversations()
+        if conversations > 0, seed % 2 == 0 {
+            limits.steps = 12
+            limits.inboxSignals = 4
+        }
         maker = CommandMaker(seed: seed)
+        maker.conversations = conversations
         fixture = BoardFixture(format: format, limits: limits)
         model = Model(limits: limits, format: format, now: fixture.time)
         model.lastSession = fixture.session
@@ -61,7 +80,7 @@ struct ModelRun {
             if case .exchange(let operations) = command { try run(operations, key: key) } else { try run(command, key: key) }
             // The overdue waits of a restored job end with the next block, which a cascade may have begun.
             if model.format >= .four, events.contains(where: { $0.kind == .restored }) { wait(0) }
-            try compare()
+            try compare(including: command.operations.map(\.facts))
             if step % 50 == 0 { try model.compareEverything(with: fixture.machine) }
         } catch let difference as ModelDifference {
             throw ModelDifference(description: "\(difference), after \(command)")
@@ -154,19 +173,25 @@ struct ModelRun {
         }
     }
 
-    private mutating func compare() throws {
+    /// `commands`: their jobs may have changed without an event.
+    private mutating func compare(including commands: [CommandFacts] = []) throws {
         try model.compare(events: events)
         let items = model.boards.flatMap { model.claimable(on: $0) }
         try model.compareCounts(with: fixture.machine, claimable: items)
-        for event in events {
-            guard let id = event.job, let item = model.boards.first(where: { $0.name == event.board })?.item(id) else { continue }
+        try model.compareConversations(with: fixture.machine)
+        let named: [(board: String?, job: JobID?)] = events.map { ($0.board, $0.job) } + commands.map { ($0.board, $0.job) }
+        for case (let board, let id?) in named {
+            guard let item = model.boards.first(where: { $0.name == board })?.item(id) else { continue }
             try model.compare(item, with: fixture.machine)
         }
         // Parked claims are tried again only for jobs that the machine announces.
         let kinds = Set(items.map { Kind(board: $0.board.name, name: $0.name, priority: $0.priority) })
         let unannounced = kinds.subtracting(claimable).subtracting(announced).filter { !reopened.contains($0.board) }
         try ModelDifference.check("claimable jobs that were not announced", unannounced, [])
-        (claimable, events, announced, reopened) = (kinds, [], [], [])
+        claimable = kinds
+        events = []
+        announced = []
+        reopened = []
         model.observed = []
     }
 }

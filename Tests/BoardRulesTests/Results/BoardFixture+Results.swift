@@ -44,7 +44,8 @@ extension BoardMachine {
 
     func allPages(about job: Job?, _ query: (String) -> FlowQuery) -> [Job]? {
         guard let job else { return nil }
-        var (jobs, cursor): ([Job], String?) = ([], "")
+        var jobs: [Job] = []
+        var cursor: String? = ""
         while let start = cursor {
             guard case .page(let page)? = try? related(query(start), of: job, stored: [], at: now) else { return nil }
             jobs += page.jobs

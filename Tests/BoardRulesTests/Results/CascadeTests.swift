@@ -15,7 +15,8 @@ import Testing
             session: 0, sequence: 0, acknowledgedBelow: 0, command: .openSession(sessionKey(1), ttlMilliseconds: 3_600_000))
 
         init(limits: BoardLimits) {
-            (self.limits, service) = (limits, SnapshotService(limits: limits, rememberedEvents: 1))
+            self.limits = limits
+            service = SnapshotService(limits: limits, rememberedEvents: 1)
             _ = service.apply([call], at: 1000)
         }
 
@@ -43,22 +44,36 @@ import Testing
 
     /// Job 1, `count` jobs after it in group `map`, and as many after that group in group `reduce`.
     private static func workflow(_ count: UInt64) -> [NewJob] {
-        let map = (2...(count + 1)).map { number in newJob(number) { ($0.after, $0.group) = ([jobID(1)], "map") } }
-        let reduce = (2...(count + 1)).map { number in newJob(count + number) { ($0.afterGroup, $0.group) = ("map", "reduce") } }
+        let map = (2...(count + 1)).map { number in
+            newJob(number) {
+                $0.after = [jobID(1)]
+                $0.group = "map"
+            }
+        }
+        let reduce = (2...(count + 1)).map { number in
+            newJob(count + number) {
+                $0.afterGroup = "map"
+                $0.group = "reduce"
+            }
+        }
         return [newJob(1)] + map + reduce
     }
 
     @Test(arguments: 1...(runsAllTests ? 24 : 4) as ClosedRange<UInt64>)
     func `each job runs once and after all its parents, however cancels, restores and workers meet`(seed: UInt64) throws {
-        var (random, limits) = (SeededRandom(seed: seed), BoardLimits())
-        (limits.dependantsPerBlock, limits.completedJobs) = (1 + Int(seed % 3), 2)
+        var random = SeededRandom(seed: seed)
+        var limits = BoardLimits()
+        limits.dependantsPerBlock = 1 + Int(seed % 3)
+        limits.completedJobs = 2
         var node = Node(limits: limits)
         let jobs = Self.workflow(8) + [newJob(18) { $0.afterGroup = "reduce" }, newJob(19, after: [2, 1])]
         var parents: [UInt64: [UInt64]] = [1: [], 18: Array(10...17), 19: [2, 1]]
         for number in 2...17 as ClosedRange<UInt64> { parents[number] = number <= 9 ? [1] : Array(2...9) }
         try node.run(.post(board: "default", jobs: jobs))
         try node.run(.cancel(board: "default", job: jobID(1)))
-        var (held, cancelled, done): ([JobID], [JobID], [UInt64]) = ([], [jobID(1)], [])
+        var held: [JobID] = []
+        var cancelled: [JobID] = [jobID(1)]
+        var done: [UInt64] = []
         var cancels = 3
         for _ in 0..<1000 where done.count < jobs.count {
             if random.chance(10) { try node.reload(&random) }
@@ -68,7 +83,8 @@ import Testing
             } else if !held.isEmpty, cancels > 0, random.chance(10) {
                 let id = held.removeLast()
                 cancelled.append(id)
-                (command, cancels) = (.cancel(board: "default", job: id), cancels - 1)
+                command = .cancel(board: "default", job: id)
+                cancels = cancels - 1
             } else if !held.isEmpty, random.chance(70) {
                 let id = held.remove(at: random.below(held.count))
                 done.append(id.low)
@@ -117,8 +133,10 @@ import Testing
     }
 
     @Test func `a refusal that is stored as its reason is the same after a snapshot`() throws {
-        var (random, limits) = (SeededRandom(seed: 1), BoardLimits())
-        (limits.completedJobs, limits.pinnedJobs) = (0, 1)
+        var random = SeededRandom(seed: 1)
+        var limits = BoardLimits()
+        limits.completedJobs = 0
+        limits.pinnedJobs = 1
         var node = Node(limits: limits)
         try node.run(.post(board: "default", jobs: [newJob(1), newJob(2, after: [1])]))
         try node.run(.claim(job: jobID(1), who: "w", leaseMilliseconds: nil))

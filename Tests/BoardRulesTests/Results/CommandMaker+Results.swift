@@ -27,8 +27,10 @@ extension CommandMaker {
 
     /// A flow whose first step may be another flow's already.
     private mutating func shareStep() -> Command {
-        var (step, next) = (freshJob(), freshJob())
-        (step.key, next.after) = (random.pick(["k1", "timed"]), [step.id])
+        var step = freshJob()
+        var next = freshJob()
+        step.key = random.pick(["k1", "timed"])
+        next.after = [step.id]
         if step.key == "timed" { step.keyMilliseconds = 15_000 }
         return .post(board: step.key == "timed" ? "y" : board(), jobs: [step, next])
     }
@@ -40,8 +42,10 @@ extension CommandMaker {
             guard job.state == .claimed else { return .cancel(board: "y", job: job.id) }
             return .consume(ClaimCredential(board: "y", job: job.id, who: job.owner ?? "w1"), result: nil, followUps: [])
         }
-        var (part, sum) = (freshJob(), freshJob())
-        (part.group, sum.afterGroup) = ("c", "c")
+        var part = freshJob()
+        var sum = freshJob()
+        part.group = "c"
+        sum.afterGroup = "c"
         sum.afterFailed = random.pick(FailedDependency.allCases)
         return .post(board: "y", jobs: [part, sum])
     }

@@ -17,7 +17,12 @@ import Testing
         board.post(101...140, group: "busy")
         var taken: [UInt64] = []
         for number in 1...20 as ClosedRange<UInt64> where !taken.contains(1) {
-            board.post(newJob(number) { ($0.group, $0.key, $0.onConflict) = ("quiet", "k", .replace) })
+            board.post(
+                newJob(number) {
+                    $0.group = "quiet"
+                    $0.key = "k"
+                    $0.onConflict = .replace
+                })
             taken += board.take(1)
         }
         #expect(taken.contains(1) == (format == .three))
@@ -25,7 +30,8 @@ import Testing
 
     @Test(arguments: formats)
     func `a job that failed earlier keeps its place when it is abandoned with a delay`(format: DataFormat) {
-        var (board, settings) = (BoardFixture(format: format), BoardSettings())
+        var board = BoardFixture(format: format)
+        var settings = BoardSettings()
         settings.retryOrder = .last
         #expect(board.run(.configure(board: "default", settings, resets: false)) == .done)
         board.post(newJob(1))
@@ -128,7 +134,15 @@ import Testing
         board.post(newJob(1) { $0.group = "a" }, newJob(2))
         board.trash(1)
         board.purge(1)
-        board.post(newJob(3) { ($0.afterGroup, $0.key) = ("a", "k") }, newJob(4) { ($0.key, $0.onConflict) = ("k", .replace) })
+        board.post(
+            newJob(3) {
+                $0.afterGroup = "a"
+                $0.key = "k"
+            },
+            newJob(4) {
+                $0.key = "k"
+                $0.onConflict = .replace
+            })
         #expect(board.job(3)?.state == .trashed && board.take() == [2])
     }
 

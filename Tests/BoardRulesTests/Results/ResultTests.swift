@@ -7,7 +7,8 @@ import Testing
 /// Parents, the pins that keep them, and what may be served from the nodes' disks.
 @Suite struct ResultTests {
     private func refusal(ofParentsOf number: UInt64, _ board: BoardFixture) throws -> JobboardError? {
-        let (job, machine) = (try #require(board.job(number)), board.machine)
+        let job = try #require(board.job(number))
+        let machine = board.machine
         return #expect(throws: JobboardError.self) {
             _ = try machine.related(.parents(job.id, from: "", limit: 10), of: job, stored: [], at: machine.now)
         }
@@ -40,7 +41,10 @@ import Testing
     }
 
     @Test func `at the limit of pins trashed dependants lose theirs, and then posts are refused but no consume`() {
-        var board = BoardFixture(changing: { ($0.completedJobs, $0.pinnedJobs) = (0, 2) })
+        var board = BoardFixture(changing: {
+            $0.completedJobs = 0
+            $0.pinnedJobs = 2
+        })
         board.post(newJob(1), newJob(2), newJob(3), newJob(4, after: [1]), newJob(5, after: [2]), newJob(6, after: [3]))
         board.finish(1)
         board.trash(4)
@@ -84,10 +88,16 @@ import Testing
         var board = BoardFixture(changing: { $0.completedJobs = 0 })
         let parent = board.post(newJob(3))[0]
         board.finish(3)
-        var (child, found) = (newJob(1, after: [3]), JobParents())
+        var child = newJob(1, after: [3])
+        var found = JobParents()
         found.jobs = [JobExtras.Dependency(id: parent.id, position: parent.position)]
         child.extras = JobExtras.changing(child.extras) { $0.parents = found }
-        board.post(child, newJob(2) { $0.key = "k" }, newJob(3) { ($0.key, $0.onConflict) = ("k", .same) })
+        board.post(
+            child, newJob(2) { $0.key = "k" },
+            newJob(3) {
+                $0.key = "k"
+                $0.onConflict = .same
+            })
         #expect(board.job(1)?.extras?.values.parents == found)
     }
 
@@ -100,7 +110,12 @@ import Testing
     }
 
     @Test func `a job that only the disks have is purged once, and a floor takes the place of old tombstones`() throws {
-        var board = BoardFixture(format: .three, changing: { ($0.completedJobs, $0.tombstones) = (0, 2) })
+        var board = BoardFixture(
+            format: .three,
+            changing: {
+                $0.completedJobs = 0
+                $0.tombstones = 2
+            })
         board.machine.finished = []
         for number in 1...5 as ClosedRange<UInt64> {
             board.post(newJob(number))
@@ -149,7 +164,8 @@ import Testing
     }
 
     @Test func `what a setting has deleted does not come back without it`() throws {
-        var (board, settings) = (BoardFixture(), BoardSettings())
+        var board = BoardFixture()
+        var settings = BoardSettings()
         settings.keepCompleteFor = .seconds(10)
         board.machine.finished = []
         #expect(board.run(.configure(board: "default", settings, resets: false)) == .done)

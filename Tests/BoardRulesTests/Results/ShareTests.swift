@@ -9,10 +9,13 @@ import Testing
     enum Shared: CaseIterable { case groups, schedules, timedKeys, bulkOperations, idempotencyKeys }
 
     private func take(_ shared: Shared, _ number: UInt64, on name: String, _ board: inout BoardFixture) -> JobboardError.Code? {
-        var (job, key): (NewJob, IdempotencyKey?) = (newJob(number), nil)
+        var job: NewJob = newJob(number)
+        var key: IdempotencyKey? = nil
         switch shared {
         case .groups: job.group = "g\(number)"
-        case .timedKeys: (job.key, job.keyLasts) = ("k\(number)", .seconds(60))
+        case .timedKeys:
+            job.key = "k\(number)"
+            job.keyLasts = .seconds(60)
         case .idempotencyKeys:
             let digest = ContentDigest(high: 0, low: number)
             key = IdempotencyKey(name: .init(text: digest), content: digest)
@@ -28,8 +31,12 @@ import Testing
     @Test(arguments: Shared.allCases, [DataFormat.two, .three])
     func `the board that has used up a limit is refused, and others are not`(shared: Shared, format: DataFormat) {
         var limits = BoardLimits()
-        (limits.groups, limits.schedules, limits.bulkOperations, limits.idempotencyKeys) = (4, 4, 4, 4)
-        (limits.timedKeys, limits.postJobs) = (4, 1)
+        limits.groups = 4
+        limits.schedules = 4
+        limits.bulkOperations = 4
+        limits.idempotencyKeys = 4
+        limits.timedKeys = 4
+        limits.postJobs = 1
         var board = BoardFixture(format: format, limits: limits)
         var codes: [JobboardError.Code?] = []
         for number in 1...6 as ClosedRange<UInt64> { codes.append(take(shared, number, on: number < 6 ? "a" : "b", &board)) }
@@ -51,7 +58,12 @@ import Testing
     }
 
     @Test(arguments: [DataFormat.two, .three]) func `many groups follow a new policy in turn`(format: DataFormat) {
-        var board = BoardFixture(format: format, changing: { ($0.groupsAtOnce, $0.dependantsPerBlock) = (2, 2) })
+        var board = BoardFixture(
+            format: format,
+            changing: {
+                $0.groupsAtOnce = 2
+                $0.dependantsPerBlock = 2
+            })
         for number in 1...9 as ClosedRange<UInt64> { board.post(number...number, group: "g\(number)") }
         board.setPolicy("*", GroupPolicy(running: 0))
         #expect(board.machine.claimableCount(board: "default") == (format == .three ? 7 : 0))

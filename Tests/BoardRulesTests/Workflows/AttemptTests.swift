@@ -12,7 +12,9 @@ import Testing
     {
         if board[1]?.state != .claimed { board.start(1, stepSupport: .attempts) }
         var want = StepRequest(board.owner(1), steps: steps, wait: waits ? StepWait(steps.map(\.name)) : nil)
-        (want.recordsErrors, want.handled, want.hold) = (true, handled, hold)
+        want.recordsErrors = true
+        want.handled = handled
+        want.hold = hold
         return board.runAndCheck(.workflow(.record(want)))
     }
 

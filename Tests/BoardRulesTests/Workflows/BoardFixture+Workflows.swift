@@ -57,7 +57,8 @@ extension BoardFixture {
 
     @discardableResult
     mutating func restore(_ number: UInt64, _ reset: StepReset?) -> Outcome {
-        let (board, id) = (owner(number).board, jobID(number))
+        let board = owner(number).board
+        let id = jobID(number)
         guard let reset else { return runAndCheck(.restore(board: board, job: id)) }
         return runAndCheck(.workflow(.restore(board: board, job: id, reset, revives: false)))
     }

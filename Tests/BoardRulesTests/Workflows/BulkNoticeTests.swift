@@ -40,7 +40,7 @@ import Testing
         board.suspend(1, for: .call(101))
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(101)))
         _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
-        var want = BulkRequest(board: "default", filter: JobFilter(), action: .restore)
+        var want = BulkRequest(board: "default", filter: JobFilter([.failure(containing: "cancelled")]), action: .restore)
         want.reset = .keepSteps
         #expect(try preview(want).notices.isEmpty)
         want.reset = .afresh
@@ -56,7 +56,7 @@ import Testing
             board.suspend(number, for: .call(100 + number, isDetached: true))
             _ = board.runAndCheck(.cancel(board: "default", job: jobID(number)))
         }
-        let want = BulkRequest(board: "default", filter: JobFilter(), action: .restore)
+        let want = BulkRequest(board: "default", filter: JobFilter([.failure(containing: "cancelled")]), action: .restore)
         #expect(try board.machine.preview(want, from: nil, at: board.machine.now).matched < 20)
         #expect(try preview(want).matched == 20)
     }

@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -20,10 +21,13 @@ import Testing
         #expect(board.kinds == [.trashed, .woken] && board.steps(1) == ["c2 done [7]", #"c3 failed "a \"b\"\u000a""#])
     }
 
-    @Test mutating func `a step has the last KiB of a child's failure, from the start of a character`() {
+    @Test(arguments: [DataFormat.six, .seven])
+    mutating func `a step has a KiB of a child's failure, in whole characters`(format: DataFormat) {
+        board = BoardFixture(format: format)
         board.suspend(1, for: .call(2))
         _ = board.run(.trash(board.owner(2), reason: String(repeating: "é", count: 600) + "!"))
-        #expect(board.steps(1) == ["c2 failed \"" + String(repeating: "é", count: 511) + "!\""])
+        let lines: [String] = (format == .six ? [511] : [255, 256]).map { String(repeating: "é", count: $0) }
+        #expect(board.steps(1) == ["c2 failed \"" + lines.joined(separator: "\\u000a") + "!\""])
     }
 
     @Test mutating func `a repeated call posts no second child`() {
@@ -45,7 +49,12 @@ import Testing
 
     @Test mutating func `a call of a job that has ended is settled at once`() {
         board.complete(2, "7")
-        board.post(newJob(3), newJob(9) { ($0.key, $0.keyMilliseconds) = ("k", 60_000) })
+        board.post(
+            newJob(3),
+            newJob(9) {
+                $0.key = "k"
+                $0.keyMilliseconds = 60_000
+            })
         for number in [3, 9] as [UInt64] { board.cancel(jobID(number)) }
         board.purge(9)
         board.suspend(1, for: .call(2), .call(3), .call(4) { $0.key = "k" })
@@ -194,7 +203,10 @@ import Testing
 
     @Test(arguments: ["consume", "purge", "afresh"])
     mutating func `a large result stays in memory for as long as a step refers to it`(ending: String) throws {
-        board = BoardFixture { ($0.completedJobs, $0.copiedResultBytes) = (1, 10) }
+        board = BoardFixture {
+            $0.completedJobs = 1
+            $0.copiedResultBytes = 10
+        }
         board.suspend(1, for: .call(2), .call(3), .call(4), on: "other")
         board.complete(2, jsonText(bytes: 11))
         board.complete(3, jsonText(bytes: 10))

@@ -3,7 +3,8 @@ import Primitives
 
 /// Commands that take a few workflows through their lives.
 extension CommandMaker {
-    private static let (stepNames, signalNames) = ((0..<8).map { "s\($0)" }, ["go", "go", "go", "stop"])
+    private static let stepNames = (0..<8).map { "s\($0)" }
+    private static let signalNames = ["go", "go", "go", "stop"]
 
     mutating func workflowCommand() -> Command {
         func isWorkflow(_ job: Job) -> Bool { job.name == "flow" || job.calledBy != nil || !job.steps.isEmpty }
@@ -20,7 +21,9 @@ extension CommandMaker {
         if random.chance(job.suspension == nil ? 4 : 25) { return .cancel(board: job.board, job: job.id) }
         if job.suspension != nil, let key = job.key, random.chance(50) {
             var other = freshJob()
-            (other.key, other.onConflict) = (key, random.pick([.replace, .extendDelay]))
+            other.key = key
+            other.onConflict = random.pick([.replace, .extendDelay])
+            if usesCare(80) { other.name = job.name }
             return .post(board: job.board, jobs: [other])
         }
         guard job.state == .claimed else {
@@ -52,7 +55,10 @@ extension CommandMaker {
         if random.chance(40) { job.onTrash = hook() }
         if random.chance(15) { job.expiresAfterMilliseconds = 6000 }
         if random.chance(15) { job.maxRunMilliseconds = 3000 }
-        if usesRaces(50) { (job.maxFailures, job.isMaxFailuresDefault) = (2, true) }
+        if usesRaces(50) {
+            job.maxFailures = 2
+            job.isMaxFailuresDefault = true
+        }
         return .post(board: board(), jobs: [job])
     }
 
@@ -70,10 +76,11 @@ extension CommandMaker {
         let id = random.chance(90) ? job.id : trash.first { $0.board == job.board }?.id ?? any()
         let target: SignalTarget = random.chance(job.key == nil ? 3 : 50) ? .key(job.key ?? "timed") : .job(id)
         let value = random.chance(80) ? Array("\(random.below(100))".utf8) : []
-        return .workflow(.signal(board: job.board, to: target, name: random.pick(Self.signalNames), value: value))
+        let name = usesCare(10) ? JobStep.acceptedPrefix : random.pick(Self.signalNames)
+        return .workflow(.signal(board: job.board, to: target, name: name, value: value))
     }
 
-    private mutating func revisit(_ job: Job) -> Command {
+    mutating func revisit(_ job: Job) -> Command {
         let name = job.steps.randomElement(using: &random)?.name ?? "s0"
         switch random.below(10) {
         case 0, 1: return .restore(board: job.board, job: job.id)
@@ -86,6 +93,7 @@ extension CommandMaker {
 
     private mutating func record(for owner: ClaimCredential) -> Command {
         let job = live.first { $0.id == owner.job && $0.board == owner.board }
+        if let job, job.isChat { return recordInChat(job) }
         let reopened = (job?.steps ?? []).filter { $0.state == .reopened }
         let board = reopened.first?.child?.board ?? (random.chance(75) ? owner.board : self.board())
         var steps = reopened.prefix(2).map { NewStep($0.name, .child(freshJob())) }
@@ -125,9 +133,13 @@ extension CommandMaker {
     /// It waits for no other job, since the order of a cascade would then decide why it is trashed.
     private mutating func child(of caller: Job?, on board: String) -> NewJob {
         var child = random.chance(25) ? job(on: board) : freshJob()
-        (child.after, child.afterGroup, child.afterFailed) = ([], nil, .trash)
+        child.after = []
+        child.afterGroup = nil
+        child.afterFailed = .trash
         if random.chance(70), let group = caller?.group { child.group = group }
         if random.chance(15) { child.key = random.pick([caller?.key ?? "k1", "flow0", "timed"]) }
+        // Its name differs from the caller's, which would be refused first.
+        if format >= .seven, child.key != nil, child.key == caller?.key { child.onConflict = .same }
         if random.chance(10) { child.onTrash = hook() }
         return child
     }

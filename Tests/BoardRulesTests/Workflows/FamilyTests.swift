@@ -106,7 +106,11 @@ import Testing
 
     @Test(arguments: [true, false]) mutating func `only the default limit counts failures from the last new step`(isDefault: Bool)
     {
-        board.post(newJob(1) { ($0.maxFailures, $0.isMaxFailuresDefault) = (2, isDefault) })
+        board.post(
+            newJob(1) {
+                $0.maxFailures = 2
+                $0.isMaxFailuresDefault = isDefault
+            })
         fail(1)
         board.start(1)
         board.add(1, .value("progress"))
@@ -127,13 +131,16 @@ import Testing
         board.suspend(2, for: .call(4) { $0.group = group }, .call(5) { $0.group = group })
         board.suspend(4, for: .call(6) { $0.group = group })
         board.post(newJob(7, "n") { $0.group = group })
-        var (settings, want) = (BoardSettings(), ClaimNext(board: "default", who: "w1", count: 9))
+        var settings = BoardSettings()
+        var want = ClaimNext(board: "default", who: "w1", count: 9)
         settings.maxJobs = room == "quota" ? 11 : 12
         _ = board.run(.configure(board: "default", settings, resets: false))
         if way == "beside a pause" {
             #expect(board.run(.pause(PauseRequest(board: "default", flow: .claims, name: "other"))).error == nil)
         }
-        (want.name, want.stepSupport, want.prefersRanks) = (way == "by name" ? "n" : nil, .steps, room == "memory")
+        want.name = way == "by name" ? "n" : nil
+        want.stepSupport = .steps
+        want.prefersRanks = room == "memory"
         #expect(
             board.runAndCheck(.claimNext(want)).jobs.map(\.id.low) == (room == "plenty" ? [1, 3, 5, 6, 7] : [6, 5, 3, 1, 7]))
     }
@@ -145,7 +152,8 @@ import Testing
         board.machine.raise(to: .five)
         try board.restart()
         var want = ClaimNext(board: "default", who: "w1", count: 9)
-        (want.stepSupport, want.minRank) = (.steps, 1)
+        want.stepSupport = .steps
+        want.minRank = 1
         #expect(board.runAndCheck(.claimNext(want)).jobs.map(\.id.low) == [4, 3] && board.resume() == [1])
     }
 

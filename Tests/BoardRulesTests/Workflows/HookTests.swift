@@ -15,7 +15,10 @@ import Testing
 
     @Test(arguments: Cause.allCases) mutating func `a hook fires once, whatever takes its job to the trash`(cause: Cause) throws {
         var job = newJob(1, "n", Self.hooked)
-        (job.maxFailures, job.maxLostClaims, job.maxRunMilliseconds, job.expiresAfterMilliseconds) = (1, 1, 2000, 3000)
+        job.maxFailures = 1
+        job.maxLostClaims = 1
+        job.maxRunMilliseconds = 2000
+        job.expiresAfterMilliseconds = 3000
         if cause == .dependency { job.after = [jobID(2)] }
         board.start(2)
         if cause == .caller { board.add(2, NewStep("c", .child(job))) } else { board.post(job) }
@@ -75,7 +78,8 @@ import Testing
 
     @Test mutating func `a hook's parent is the trashed job, with its details, failure and steps`() throws {
         var job = newJob(1, "n", Self.hooked)
-        (job.details, job.traceparent) = (Array("[1]".utf8), "trace")
+        job.details = Array("[1]".utf8)
+        job.traceparent = "trace"
         board.post(job)
         board.start(1)
         board.add(1, .value("charge"))
@@ -87,7 +91,12 @@ import Testing
     }
 
     @Test mutating func `after a hook has fired, only a reset restores its job, and it can fire again`() throws {
-        board.post(newJob(2), newJob(1) { ($0.onTrash, $0.after) = (newJob(0, "undo"), [jobID(2)]) })
+        board.post(
+            newJob(2),
+            newJob(1) {
+                $0.onTrash = newJob(0, "undo")
+                $0.after = [jobID(2)]
+            })
         board.trash(2)
         #expect(board.restore(1, nil).code == .invalidArgument)
         #expect(board.revive(jobID(1)).code == .invalidArgument)

@@ -25,6 +25,25 @@ import Testing
         #expect(reason(.descendantFailing, of: 1) == nil)
     }
 
+    @Test mutating func `it names the board on which a descendant gets no worker`() {
+        func unclaimed(hasWorker: Bool) -> [String?] {
+            let all = Explainer(board.machine).explain(jobID(1), on: "default") { _ in hasWorker }?.reasons ?? []
+            return all.filter { $0.kind == .descendantUnclaimed }.map(\.board)
+        }
+        board.suspend(1, for: .call(2))
+        #expect(unclaimed(hasWorker: false) == [])
+        board.suspend(2, for: .call(3), .call(4), on: "labels")
+        #expect(unclaimed(hasWorker: false) == ["labels"] && unclaimed(hasWorker: true) == [])
+    }
+
+    @Test mutating func `warnings name no job of another board that the job itself doesn't`() {
+        board.suspend(1, for: .call(2), on: "other")
+        board.suspend(2, for: .call(3) { $0.onTrash = newJob(0, "undo") })
+        board.cancel(jobID(1))
+        let warnings = Explainer(board.machine).explain(jobID(1), on: "default")?.restoreWarnings
+        #expect(warnings == ["it will repeat the work of a descendant on another board, which was compensated"])
+    }
+
     @Test mutating func `it names a cycle between two fifo groups`() {
         var policy = GroupPolicy()
         policy.order = .fifo
@@ -35,6 +54,14 @@ import Testing
         #expect(reason(.cycle, of: 1) == nil)
         board.suspend(2, for: .call(4) { $0.group = "a" })
         #expect(reason(.cycle, of: 1)?.waitsFor.map(\.low) == [1, 3, 2, 4])
+    }
+
+    @Test mutating func `a cycle says that it passes through another board`() {
+        board.post(newJob(1) { $0.key = "a" })
+        board.post(newJob(2) { $0.key = "b" }, board: "other")
+        board.suspend(1, for: .call(3) { $0.key = "b" }, on: "other")
+        board.suspend(2, for: .call(4) { $0.key = "a" }, on: "default")
+        #expect(reason(.cycle, of: 1)?.board == "other")
     }
 
     @Test mutating func `a detached loop lines up behind other jobs`() {

@@ -63,7 +63,8 @@ import Testing
         board.start(1)
         let key = IdempotencyKey(name: .init(text: ContentDigest(high: 1, low: 2)), content: ContentDigest(high: 3, low: 4))
         let signal = Command.workflow(.signal(board: "default", to: .job(jobID(1)), name: "go", value: []))
-        let (first, second) = (board.run(signal, key: key), board.run(signal, key: key))
+        let first = board.run(signal, key: key)
+        let second = board.run(signal, key: key)
         #expect(first.job?.state == .claimed && first.job?.owner == nil && second.isSameAnswer(as: first))
         #expect(board[1]?.signals.count == 1)
     }

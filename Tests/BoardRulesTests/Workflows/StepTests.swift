@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -10,7 +11,7 @@ import Testing
     @Test mutating func `steps keep their order, and the first value of a name wins`() {
         board.start(1)
         board.add(1, .value("b", "1"), NewStep("a", .error(Array("{}".utf8))), NewStep("c", .unstored))
-        #expect(board.kinds == [.extended])
+        #expect(board.kinds == [.failed, .extended])
         board.add(1, .value("b", "2"))
         #expect(board.events.isEmpty)
         board.add(1, .value("a", "3"), .value("d", "4"))
@@ -41,7 +42,10 @@ import Testing
     @Test mutating func `a request that is refused records none of its steps`() {
         board.post(newJob(9) { $0.key = "k" })
         board.start(1)
-        let clash = NewStep.call(3) { ($0.key, $0.onConflict) = ("k", .refuse) }
+        let clash = NewStep.call(3) {
+            $0.key = "k"
+            $0.onConflict = .refuse
+        }
         #expect(board.record(1, [.value("a"), .call(2), clash]).code == .duplicate)
         #expect(board.record(1, [.value("a"), .call(2)], wait: StepWait(["b"])).code == .invalidArgument)
         #expect(board.steps(1) == [] && board[2] == nil && board[1]?.state == .claimed)
@@ -99,7 +103,11 @@ import Testing
 
     @Test mutating func `a suspended job frees its group's slot, and keeps its key, its dependants and its place`() {
         board.setPolicy("g", GroupPolicy(running: 1))
-        board.post(newJob(1) { ($0.group, $0.key) = ("g", "k") }, newJob(4, after: [1]))
+        board.post(
+            newJob(1) {
+                $0.group = "g"
+                $0.key = "k"
+            }, newJob(4, after: [1]))
         board.post(2...3, group: "g")
         board.suspend(1, for: .wait("w"))
         #expect(board.resume() == [2])
@@ -120,7 +128,14 @@ import Testing
 
     @Test(arguments: [KeyConflict.replace, .extendDelay])
     mutating func `a post can't change a job whose workflow has begun`(conflict: KeyConflict) {
-        let other = Command.post(board: "default", jobs: [newJob(2) { ($0.key, $0.onConflict) = ("k", conflict) }])
+        let other = Command.post(
+            board: "default",
+            jobs: [
+                newJob(2) {
+                    $0.key = "k"
+                    $0.onConflict = conflict
+                }
+            ])
         board.post(newJob(1) { $0.key = "k" })
         board.suspend(1, for: .wait("w"))
         #expect(board.run(other).code == .duplicate)
@@ -133,12 +148,20 @@ import Testing
         board.start(1)
         board.add(1, .value("a"))
         _ = board.abandon(jobID(1))
-        board.post(newJob(2) { ($0.key, $0.onConflict) = ("k", .replace) })
+        board.post(
+            newJob(2) {
+                $0.key = "k"
+                $0.onConflict = .replace
+            })
         #expect(board.kinds == [.replaced] && board.steps(1) == [])
     }
 
     @Test mutating func `a suspended job does not expire, and max_run limits each claim separately`() {
-        board.post(newJob(1) { ($0.expiresAfterMilliseconds, $0.maxRunMilliseconds) = (2000, 1000) })
+        board.post(
+            newJob(1) {
+                $0.expiresAfterMilliseconds = 2000
+                $0.maxRunMilliseconds = 1000
+            })
         board.suspend(1, for: .sleep("s", 5000))
         board.wait(5000)
         #expect(board.kinds == [.woken])
@@ -190,6 +213,17 @@ import Testing
         #expect(board.machine.boards(from: "", limit: 1).boards.first?.flow.suspended == 2)
     }
 
+    @Test(arguments: [DataFormat.six, .seven])
+    mutating func `a filter sees the last of many waits, but a bulk operation only from format 7`(format: DataFormat) throws {
+        board = BoardFixture(format: format)
+        let steps = (1...100).map { NewStep.sleep("rest \($0)", 1000) } + [.wait("approval")]
+        board.start(1)
+        #expect(board.record(1, steps, wait: StepWait(steps.map(\.name), needsAll: true)).error == nil)
+        #expect(try board.machine.jobs(JobsQuery(board: "default", filter: JobFilter("waits_for=approval"))).jobs.count == 1)
+        _ = board.bulk(.cancel, [.waitsFor("approval")])
+        #expect(board[1]?.state == (format == .seven ? .trashed : .unclaimed))
+    }
+
     @Test mutating func `the sleep of a trashed job ends only once the job is back`() {
         board.suspend(1, for: .sleep("s", 10))
         board.cancel(jobID(1))
@@ -212,15 +246,18 @@ import Testing
 
     @Test mutating func `a rewind leaves a sleep the time that it had left, unless it began before the clock went wrong`() throws
     {
-        let (hour, year): (Int64, Int64) = (3_600_000, 365 * 86_400_000)
-        let (start, right) = (board.time, board.time + hour)
+        let hour: Int64 = 3_600_000
+        let year: Int64 = 365 * 86_400_000
+        let start = board.time
+        let right = board.time + hour
         board.suspend(1, for: NewStep("s", .sleep(.at(JobTimestamp(milliseconds: start + 2 * year)))))
         board.wait(year)
         board.session = board.openSession()
         board.suspend(2, for: .sleep("s", 10_000))
         board.signal(2, "other")
         board.wait(1000)
-        (board.machine, board.time) = (try board.machine.rewound(to: JobTimestamp(milliseconds: right)), right)
+        board.machine = try board.machine.rewound(to: JobTimestamp(milliseconds: right))
+        board.time = right
         #expect(board[1]?.suspension?.step.until?.milliseconds == start + 2 * year)
         #expect(board[2]?.suspension?.since.milliseconds == right && board[2]?.signals.first?.sentOn.milliseconds == right)
         board.wait(8999)

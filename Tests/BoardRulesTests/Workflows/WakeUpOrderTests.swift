@@ -11,8 +11,10 @@ import Testing
     private struct Trial {
         let needsAll: Bool
         var board = BoardFixture()
-        var (wait, call) = ("w pending", "c2 pending")
-        var (isTrashed, hasSuspended) = (false, false)
+        var wait = "w pending"
+        var call = "c2 pending"
+        var isTrashed = false
+        var hasSuspended = false
         var inbox = 0
 
         init(needsAll: Bool) {

@@ -85,7 +85,10 @@ import Testing
     }
 
     @Test mutating func `pending waits and the callers of one job are bounded`() {
-        board = BoardFixture { ($0.stepsAtOnce, $0.callers) = (2, 2) }
+        board = BoardFixture {
+            $0.stepsAtOnce = 2
+            $0.callers = 2
+        }
         board.start(1)
         board.add(1, .wait("a"), .sleep("b", 10))
         #expect(board.record(1, [.wait("c")]).code == .tooLarge)

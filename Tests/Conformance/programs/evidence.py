@@ -30,6 +30,10 @@ class Violation(NamedTuple):
 Violations = Iterator[Violation]
 
 
+def broken_rule(number: int, kind: str, text: str) -> Violation:
+    return Violation(number, kind, text, is_rule=True)
+
+
 def is_error(value: str) -> bool:
     return value in ("failed", "timed_out") or value.startswith("kept:")
 

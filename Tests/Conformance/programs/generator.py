@@ -1,6 +1,7 @@
 """Makes a program and its surroundings from a seed. README.md defines the instructions."""
 
 import random
+from collections.abc import Container
 from typing import Any
 
 Json = dict[str, Any]
@@ -43,6 +44,14 @@ def parallel(*branches: Block, **keys: Any) -> Json:
     return {"do": "parallel", "branches": list(branches), **keys}
 
 
+def first(*waits: Json, **keys: Any) -> Json:
+    return {"do": "first", "waits": list(waits), "sides": [[step()] for _ in waits], **keys}
+
+
+def version(old: Block, new: Block, **keys: Any) -> Json:
+    return {"do": "version", "sides": [old, new], **keys}
+
+
 def loop(times: int, *body: Json) -> Json:
     return {"do": "loop", "times": times, "body": list(body)}
 
@@ -67,9 +76,10 @@ class Generator:
     def program(self) -> Json:
         fates = {self.plain: 7, self.cancelled: 4, self.failing: 2, self.orphaned: 0.5, self.shared: 0.5}
         fates |= {self.looping: "continue" in self.features, self.renewed: "continue" in self.features}
-        fates |= {self.deployed: "version" in self.features, self.changed: 6 * ("rollback" in self.features)}
+        deployments = {self.changed: 6, self.replaced: 3, self.versioned: 4, self.dropped: 1.5, self.harmless: 2}
+        fates |= deployments if self.features >= {"rollback", "version", "first"} else {}
         fates |= {self.stopped: 2 * ("stop" in self.features), self.refunded: 2, self.gathered: 2, self.interrupted: 1}
-        fates |= {self.posting: 1}
+        fates |= {self.posting: 1, self.restored_before_version: "version" in self.features}
         return self.random.choices(list(fates), list(fates.values()))[0]()
 
     # Whole programs
@@ -104,14 +114,10 @@ class Generator:
     def shared(self) -> Json:
         return {"body": [*self.block(0, least=0), call(step(hold=True, cancel=True), key="shared", fixed=True)]}
 
-    def deployed(self) -> Json:
-        change = {"do": "version", "sides": [[step(), *self.block(0, least=0)], [step(), *self.block(0, least=0)]]}
-        pauses = [[wait("changed")] * self.chance(0.5) for _ in range(2)]
-        body = [*self.block(1, least=0), *pauses[0], change, *self.block(1, least=0), *pauses[1], step()]
-        if "added" in self.features and self.chance(0.5):
-            # A job that has passed the version records these after the old path's steps.
-            body.insert(body.index(change), self.random.choice([sleep(0, added=True), call(added=True)]))
-        return {"body": body}
+    def restored_before_version(self) -> Json:
+        """The error was caught inside a step, which no later run enters."""
+        body = [step(body=[step(keep=True, catch=[])]), reject(once=True), version([step()], [step()])]
+        return {"body": body} | self.aftermath("restore", "bulk restore")
 
     def looping(self) -> Json:
         body: Block = []
@@ -149,27 +155,87 @@ class Generator:
 
     def posting(self) -> Json:
         """A plain task, or one that turns out too late not to be."""
-        late = self.random.choice([[], [], [step(after_post=True)], [sleep(10, after_post=True)]])
+        late = self.random.choice([[], [step(after_post=True)], [step(after_post=True)], [sleep(10, after_post=True)]])
         return {"body": [*[post(plain=True)] * self.random.randint(1, 2), *late], "fixed": True}
 
-    def changed(self) -> Json:
-        kinds = [self.other_kind, self.other_signal, self.other_name, self.other_race]
-        change = self.random.choice([*kinds, self.other_name, self.other_race, self.other_children])()
-        added = [step(added=True)] * ("renamed" in change and "added" in self.features and self.chance(0.5))
-        if "was" in change and self.chance(0.2):
-            change = parallel([change], self.block(0))
+    # Deployments
+
+    def pause(self, send: str, probability: float) -> Block:
+        return [wait(send)] * self.chance(probability)
+
+    def deployed(self, *change: Json, ending: str = "rolled back") -> Json:
         # The sooner a job gets there, the more often it does so under the old code.
         before = self.block(1) if self.chance(0.4) else []
-        body = [*before, *added, change, *self.block(0, least=0), *[wait("changed")] * self.chance(0.85), step()]
+        after = [*self.block(0, least=0), *self.pause("changed", 0.85), *self.pause(ending, 0.3), step()]
+        body = [*before, *self.pause("changed", 0.15), *change, *after]
         return {"body": [call(*body)] if self.chance(0.2) else body, "hook": True}
+
+    def changed(self) -> Json:
+        # Old code takes a renamed wait that the job has passed for an added one, and waits for a second signal.
+        renamings = [] if "rolling" in self.features else [self.other_name] * 2
+        kinds = [self.other_kind, self.other_signal, self.other_race, self.other_race, self.other_children, *renamings]
+        change = self.random.choice(kinds)()
+        if "renamed" in change:
+            return self.deployed(*[step(added=True)] * self.chance(0.5), change, ending="changed")
+        return self.deployed(parallel([change], self.block(0)) if "was" in change and self.chance(0.2) else change)
+
+    def replaced(self) -> Json:
+        """A child gets another task or argument."""
+        task, other = self.random.sample(self.random.choice([[{}, {}], [{}, {"task": "echo"}]]), 2)
+        old, new = call(self.random.choice([step(), wait("changed")]), **task), call(step(), **other)
+        lists = call_all([[step()], []], was=call_all([[], []], **task), **other)
+        member = call_all([[], [step()], []], old=[0, 1], new=self.random.choice([[2, 1], [1, 2], [0, 2]]))
+        winner = first(old, sleep(DAY_MS), new, old=[0, 1], new=[2, 1])
+        loser = first(call(sleep(DAY_MS)), old, call(sleep(DAY_MS)), old=[0, 1], new=self.random.choice([[2, 1], [1, 2]]))
+        return self.deployed(self.random.choice([new | {"was": old}, lists, member, winner, loser]))
+
+    def dropped(self) -> Json:
+        """The job would go on without a child or a signal."""
+        if self.chance(0.5):
+            return self.deployed(call_all([[step()]], was=call_all([])), step())
+        if self.chance(0.5):
+            return {"body": [wait("changed", removed=True), *self.block(0, least=0, most=1), step()], "hook": True}
+        return self.deployed(wait(self.random.choice(["asked", "changed"]), removed=True), ending="changed")
+
+    def harmless(self) -> Json:
+        child = call(self.random.choice([step(), wait("changed")]))
+        race = first(child, call(sleep(DAY_MS)), old=[0, 1], new=self.random.choice([[0, 1], [1, 0]]))
+        extras = [child, call_all([[], [step()], child["job"]["body"]], shuffle=self.chance(0.7)), race]
+        changes = [step(added=True), step(removed=True), *(each | {"extra": True} for each in extras)]
+        return self.deployed(self.random.choice(changes) | {"fits": True})
+
+    def versioned(self) -> Json:
+        if self.chance(0.45):
+            # A job that has passed the version records these after the old path's steps.
+            added = [self.random.choice([sleep(0, added=True), call(added=True)])] * self.chance(0.25)
+            change = version(*self.paths("rolled back"), added=True)
+            return self.deployed(*self.pause("changed", 0.5), *added, change)
+        if self.chance(0.5):
+            # To the code that still has the version, a job that has never asked for it looks like an old one.
+            change = version(*self.paths("rolled back", leading=[1]), removed=True)
+            return self.deployed(*self.pause("changed", 0.7), change, *self.pause("rolled back", 0.6))
+        # Not all paths let that code tell the two apart, so this job mustn't meet it.
+        if "rolling" not in self.features and self.chance(0.4):
+            return self.deployed(version(*self.paths("changed"), removed=True), ending="changed")
+        change = version(*self.paths("changed"), removed=True, answer=self.chance(0.6))
+        return {"body": [change, *self.pause("changed", 0.8), *self.pause("rolled back", 0.5), step()], "hook": True}
+
+    def paths(self, send: str, leading: Container[int] = (0, 1)) -> list[Block]:
+        """Both may share a step and a wait, which those in `leading` may begin with."""
+        shared = self.random.choice([[], [], [step(shared="load")], [step(shared="load"), wait(send, shared="pause")]])
+        paths = []
+        for side in range(2):
+            own = [self.random.choice([step(), step(), step(body=[step()]), self.instruction(1, is_branch=False)])]
+            own += [*self.pause(send, 0.3), *self.block(0, least=0, most=1)]
+            paths.append(shared + own if side in leading and self.chance(0.7) else own + shared)
+        return paths
 
     # Changes of code
 
     def other_kind(self) -> Json:
         kinds = [step(), sleep(10), wait(self.random.choice(["asked", "changed"])), call(step())]
         kinds += [call_all([[], [step()]]), call_all([[], [], []])]
-        if "first" in self.features:
-            kinds.append({"do": "first", "waits": [sleep(10), wait(None)], "sides": [[], []]})
+        kinds.append(first(sleep(10), wait(None), sides=[[], []]))
         new, old = self.random.sample(kinds, 2)
         return new | {"was": old}
 
@@ -180,19 +246,15 @@ class Generator:
         return wait("changed", renamed=True, copies=self.random.randint(1, 2))
 
     def other_race(self) -> Json:
-        if "first" not in self.features:
-            return self.other_kind()
         winner = self.random.choice([wait("asked"), wait("asked"), wait("changed"), wait("changed"), sleep(10), call(step())])
         waits = [winner, wait(None) if winner["do"] == "sleep" else sleep(DAY_MS), wait(None)]
         old, new = self.random.choice([([0, 1], [0, 1, 2]), ([0, 1], [2, 0, 1]), ([1, 0, 2], [1, 0]), ([0, 1], [1, 0])])
-        return {"do": "first", "waits": waits, "sides": [self.side() for _ in waits], "old": old, "new": new}
+        return first(*waits, sides=[self.side() for _ in waits], old=old, new=new)
 
     def other_children(self) -> Json:
-        if "first" not in self.features:
-            return self.other_kind()
         waits = [call(self.random.choice([step(), step(), wait("changed")])), call(sleep(DAY_MS)), call(sleep(DAY_MS))]
         change = self.random.choice([{"new": [1, 0], "fits": True}, {"new": [2, 0, 1]}])
-        return {"do": "first", "waits": waits, "sides": [[step()] for _ in waits], "old": [0, 1], **change}
+        return first(*waits, old=[0, 1], **change)
 
     # Parts that end without an error
 
@@ -283,4 +345,4 @@ class Generator:
         waits = self.contenders(call(sleep(DAY_MS)), call(step(ms=20), detach=True))
         keys = {"catch": self.side()} if self.chance(0.2) else {}
         waits += [call(reject())] * len(keys)
-        return {"do": "first", "waits": waits, "sides": [self.side() for _ in waits], **keys}
+        return first(*waits, sides=[self.side() for _ in waits], **keys)

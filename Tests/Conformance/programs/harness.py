@@ -12,7 +12,7 @@ from datetime import UTC, datetime, timedelta
 from Conformance.board import TIMEOUT, Board, Refusal
 from Conformance.driver import Driver
 from Conformance.programs.generator import Json
-from Conformance.programs.plan import Plan
+from Conformance.programs.plan import Plan, label_of
 from Conformance.programs.record import Record
 from Conformance.programs.settings import Setting, start_driver
 from Conformance.programs.surroundings import Surroundings
@@ -45,8 +45,9 @@ class _Batch:
         self.board, self.setting, self.stack = Board(cluster), setting, stack
         self.killed: set[str] = set()
         self.generations: dict[str, int] = {}
+        self.codes: dict[str, str] = {}
         plans = [Plan(each, f"p{index}") for index, each in enumerate(programs)]
-        records = [Record(plan, killed=self.killed, generations=self.generations) for plan in plans]
+        records = [Record(plan, killed=self.killed, generations=self.generations, codes=self.codes) for plan in plans]
         self.programs = {record.plan.label: Surroundings(record, self.board) for record in records}
         #: The programs that are posted after the change of workers.
         self.postponed = [each for each in self.programs.values() if setting.is_stopped and each.needs_calm]
@@ -65,17 +66,18 @@ class _Batch:
     def run(self) -> list[Record]:
         setting, programs = self.setting, self.programs.values()
         # Held jobs are offered again with this backoff.
-        options = {"first_backoff_ms": 2, "longest_backoff_ms": 800}
+        options = {"first_backoff_ms": 20, "longest_backoff_ms": 2000}
         options |= {"keep_complete": 0} if setting.is_forgetful else {}
         self.board.ask("set", options | ({"max_jobs": len(programs)} if setting.is_crowded else {}))
         self.post([each for each in programs if each not in self.postponed])
-        self.start(setting.first, has_old_code=bool(setting.second))
+        self.start(setting.first, "old" if setting.second else "new")
         unfinished = self.follow()
-        if unfinished and setting.second:
-            self.roll_back(unfinished)
-            unfinished = self.follow()
-        for job in unfinished:
-            self.program_of(job["details"]["at"]).record.unfinished.append(job["details"]["at"])
+        for runtimes, code in ((setting.first, "old"), (setting.second, "new")):
+            if unfinished and setting.second:
+                self.deploy(runtimes, code, unfinished)
+                unfinished = self.follow()
+        for label in (label_of(job["details"]) for job in unfinished):
+            self.program_of(label).record.unfinished.append(label)
         self.finish()
         return [each.record for each in programs]
 
@@ -92,15 +94,15 @@ class _Batch:
     def living(self) -> list[Driver]:
         return [driver for name, driver in self.workers.items() if self.generations[name] == self.generation]
 
-    def start(self, runtimes: tuple[str, ...], *, has_old_code: bool) -> None:
+    def start(self, runtimes: tuple[str, ...], code: str) -> None:
         # Held steps must leave slots for the others.
         slots = 16 if self.setting.is_crowded else len(self.programs) + 16
         # The end of the grace period would cut off a step on a busy machine.
         options = {"concurrency": slots, "quiet": True, "grace_ms": TIMEOUT * 100}
         for runtime in runtimes:
             name = f"{runtime}-{len(self.workers)}"
-            driver = start_driver(runtime, self.board, has_old_code=has_old_code)
-            self.generations[name] = self.generation
+            driver = start_driver(runtime, self.board, has_old_code=code == "old")
+            self.generations[name], self.codes[name] = self.generation, code
             self.workers[name] = self.stack.enter_context(driver).work(who=name, **options)
 
     def follow(self) -> list[Json]:
@@ -119,9 +121,12 @@ class _Batch:
             # The node may have given a job to a killed worker's last claim.
             if quiet % 10 == 5:
                 self.release_claims_of_killed()
-            is_still = self.is_changed and not (has_news or is_counting or any(map(self.can_advance, self.unfinished())))
+            is_still = self.is_changed and not (has_news or is_counting)
+            # Reading all jobs costs as much as running them, and without news they stay as they are.
+            if is_still and at_rest in (0, _ROUNDS_AT_REST):
+                is_still = self.is_at_rest()
             at_rest = at_rest + 1 if is_still else 0
-            is_over = at_rest > _ROUNDS_AT_REST or (at_rest > 1 and not any(self.unfinished()))
+            is_over = at_rest > _ROUNDS_AT_REST or (at_rest == 2 and not any(self.unfinished()))
             if is_over or quiet > (_ROUNDS_IF_CROWDED if self.setting.is_crowded else _ROUNDS_TO_GIVE_UP):
                 return list(self.unfinished())
             if quiet:
@@ -183,16 +188,24 @@ class _Batch:
             self.kill_workers()
         self.generation += 1
         self.post(self.postponed)
-        self.start(self.setting.second, has_old_code=False)
+        self.start(self.setting.second, "new")
+        if self.setting.is_rolling:
+            self.start(self.setting.first[:1], "old")
         self.is_changed, self.active = True, set(self.programs.values())
 
-    def roll_back(self, unfinished: list[Json]) -> None:
-        for each in self.programs.values():
-            if own := [job for job in unfinished if self.program_of(job["details"]["at"]) is each]:
-                each.see_rollback(own)
+    def deploy(self, runtimes: tuple[str, ...], code: str, unfinished: list[Json]) -> None:
+        """Rolls back or forward, once the board is at rest."""
+        left = defaultdict(list)
+        for job in unfinished:
+            left[self.program_of(label_of(job["details"]))].append(job)
+        for each, jobs in left.items():
+            each.see_rest(self.generation, jobs)
         self.stop_workers()
         self.generation += 1
-        self.start(self.setting.first, has_old_code=True)
+        self.start(runtimes, code)
+        for each in left:
+            each.see_rollback()
+        self.active |= left.keys()
 
     def stop_workers(self) -> None:
         end = time.monotonic() + TIMEOUT
@@ -242,17 +255,31 @@ class _Batch:
             page = self.board.ask(f"jobs?limit=200&cursor={page['cursor']}")
             yield from page["jobs"]
 
-    def can_advance(self, job: Json) -> bool:
-        if hold := job.get("held"):
-            is_misfit = self.generation == 1 and self.program_of(job["details"]["at"]).record.plan.change
-            return not is_misfit and hold["count"] < _HOLDS_AT_REST
-        if not job.get("suspended"):
-            return True
+    def is_at_rest(self) -> bool:
+        suspended = []
+        for job in self.unfinished():
+            if hold := job.get("held"):
+                if hold["count"] < _HOLDS_AT_REST and not self.is_misfit(job):
+                    return False
+            elif job.get("suspended"):
+                suspended.append(job)
+            else:
+                return False
+        return not any(map(self.wakes_soon, suspended))
+
+    def wakes_soon(self, job: Json) -> bool:
         soon = datetime.now(UTC) + timedelta(hours=1)
         with suppress(Refusal):
             steps = self.board.steps(job["uuid"]).values()
             return any(step["state"] == "pending" and step.get("until") and instant(step["until"]) < soon for step in steps)
         return True
+
+    def is_misfit(self, held: Json) -> bool:
+        """Whether its code has changed, and the hold is surely that of today's workers, and not for a compensation."""
+        record = self.program_of(label := label_of(held["details"])).record
+        since = max((event["position"] for hook in record.plan.hooks for event in record.history(hook, "CONSUMED")), default=0)
+        claims = [event for event in record.history(label, "CLAIMED") if event["position"] > since]
+        return bool(record.plan.change) and sum(self.generations.get(each["owner"]) == self.generation for each in claims) > 1
 
     def finish(self) -> None:
         """A worker may write a warning after it has completed the job, so the logs are read once it has stopped."""
@@ -268,4 +295,5 @@ class _Batch:
                 for program in {self.owners[uuid] for uuid in _UUID.findall(line) if uuid in self.owners}:
                     program.record.logs.append(f"{name}: {line}")
         for each in self.programs.values():
+            each.read_conversations()
             each.record.events.sort(key=lambda event: event["position"])

@@ -5,6 +5,7 @@ from collections import defaultdict
 
 from Conformance.programs.evidence import Evidence, Violation, Violations, is_error
 from Conformance.programs.generator import DAY_MS, Json
+from Conformance.programs.plan import label_of
 from Conformance.programs.runs import is_cancel
 
 
@@ -94,8 +95,10 @@ class Laws(Evidence):
                 return given.get("timeout_ms", DAY_MS) < DAY_MS
             case "wait":
                 return value.startswith(f"{given['signal']}/")
-            case "call" | "call_all":
-                return value in ("failed", ",".join(job["at"] for job in given.get("jobs") or [given["job"]]))
+            case "call":
+                return value in ("failed", label_of(given["job"]))
+            case "call_all":
+                return value in ("failed", ",".join(map(label_of, given["jobs"])))
         return True
 
     def agreement(self) -> Violations:
@@ -141,7 +144,12 @@ class Laws(Evidence):
         for at, lines in self.seen.items():
             if self.places[at].given["do"] != "version":
                 continue
-            has_old_step = any(other.startswith(f"{at}.s0.") for other in self.seen)
+            if "answer" in (given := self.places[at].given):
+                if lines[0]["value"] != str(int(given["answer"])):
+                    yield Violation(1, "version", f"{at} is not what the job has recorded")
+                continue
+            asked = self.runs.of(lines[0]).position
+            has_old_step = any(self.runs.of(line).position < asked for line in self.below(f"{at}.s0.", "saw"))
             if lines[0]["value"] == "1" and has_old_step:
                 yield Violation(1, "version", f"{at} is true for a job that had passed it")
             if lines[0]["value"] == "0" and not self.record.lines("passed", at):

@@ -5,6 +5,11 @@ from dataclasses import dataclass, field, replace
 from Conformance.programs.generator import Block, Json, parallel, step
 
 
+def label_of(details: Json) -> str:
+    """A child of the task `echo` has its label as its value."""
+    return str(details.get("at") or details["value"])
+
+
 @dataclass(frozen=True)
 class Place:
     """Where an instruction or a job is."""
@@ -20,6 +25,12 @@ class Place:
     #: Its label if loops had one round. Waits are named after that.
     site: str = ""
     given: Json = field(default_factory=dict)
+    #: The labels of the steps among those that enclose it.
+    steps: tuple[str, ...] = ()
+    #: The innermost branch or `catch` around it in its job, if any. What is emitted there has an order.
+    strand: str = ""
+    topic: str = "main"
+    is_in_branch: bool = False
 
 
 class Plan:
@@ -30,7 +41,7 @@ class Plan:
         self.children: dict[str, Place] = {}
         #: For each child's compensation, that child's call.
         self.hooks: dict[str, Place] = {}
-        #: The instruction that differs in the old code. There is at most one.
+        #: The instruction that differs in the old code. There is at most one, except for one that is added before it.
         self.change: Place | None = None
         self.details = {"at": label, "body": self._block(program["body"], label, Place(label, site="s"))}
         #: The label and details of a job that calls the same child.
@@ -47,6 +58,10 @@ class Plan:
         result = []
         for index, given in enumerate(block):
             at, place = f"{prefix}.{index}", replace(outer, site=f"{outer.site}.{index}")
+            if "shared" in given:
+                at, place = f"{prefix.rpartition('.')[0]}.{given['shared']}", replace(outer, site=given["shared"])
+            if "emits" in given:
+                result.append(self._instruction({"do": "emit", "at": f"{at}.e"}, place))
             if given["do"] == "loop":
                 for number in range(given["times"]):
                     result += self._block(given["body"], f"{at}.{number}", place)
@@ -61,18 +76,30 @@ class Plan:
         self.places[at] = place = replace(place, given=given)
         given.setdefault("name", place.site if kind in ("sleep", "wait", "first") else at)
         if kind == "wait":
-            given.setdefault("signal", f"{place.site}-signal")
+            given.setdefault("signal", given["name"] if "request" in given else f"{place.site}-signal")
+        if kind == "emit":
+            # Waiting for the cluster outside a step would give the branches another order in each run.
+            given |= {"topic": place.topic, "progress": not place.is_in_branch}
         if "key" in given:
             given["key"] = f"{self.label}-{given['key']}"
 
         def inner(block: Block, name: str, member_of: str | None = None) -> Block:
             inside = replace(place, within=(*place.within, at), site=f"{place.site}.{name}", member_of=member_of)
+            if name in ("opening", "body") and kind == "step":
+                inside = replace(inside, steps=(*place.steps, at))
+            elif name == "catch" or kind == "parallel":
+                # After a restore, a job may not come to a `catch` again.
+                topic = place.topic if "one_topic" in given else f"{at}.{name}"
+                inside = replace(inside, strand=f"{at}.{name}", topic=topic, is_in_branch=place.is_in_branch or name != "catch")
             return self._block(block, f"{at}.{name}", inside)
 
+        if "streams" in given:
+            given["opening"] = inner([{"do": "emit"}] * 2, "opening")
         if "waits" in given:
             given["waits"] = inner(given["waits"], "w", member_of=at)
-        if "catch" in given:
-            given["catch"] = inner(given["catch"], "catch")
+        for key in ("body", "catch"):
+            if key in given:
+                given[key] = inner(given[key], key)
         for key in ("branches", "sides"):
             if key in given:
                 given[key] = [inner(block, f"{key[0]}{index}") for index, block in enumerate(given[key])]
@@ -87,9 +114,18 @@ class Plan:
             given["jobs"] = [self._child(job, f"{at}.j{index}", place) for index, job in enumerate(given["jobs"])]
         if given.get("hook"):
             given["hook"], self.hooks[f"{at}.hook"] = f"{at}.hook", place
-        if given.keys() & {"was", "renamed", "old"}:
-            given["was"], self.change = self._old_code(given, place), place
+        if given.keys() & {"was", "renamed", "old", "extra", "added", "removed"}:
+            self.change = place
+            return self._in_both_codes(given, place)
         return given
+
+    def _in_both_codes(self, given: Json, place: Place) -> Json:
+        """Returns the instruction of the new code, whose `was` is that of the old code."""
+        if "added" in given or "removed" in given:
+            absent = {"do": "block", "at": given["at"], "body": given.get("sides", [[], []])["removed" in given]}
+            return given | {"was": absent} if "added" in given else absent | {"was": given}
+        given["was"] = self._old_code(given, place)
+        return _with_extra(given) if "extra" in given else given
 
     def _old_code(self, given: Json, place: Place) -> Json:
         at = f"{given['at']}.was"
@@ -97,12 +133,26 @@ class Plan:
             return given | {"name": f"{given['name']}-was"}
         if "was" in given:
             return self._instruction(given["was"] | {"at": at, "name": given["name"]}, replace(place, site=f"{place.site}.was"))
-        # Both races have the same labels for the same waits and sides.
-        old, new = ({key: [given[key][index] for index in given[code]] for key in ("waits", "sides")} for code in ("old", "new"))
+        if "old" not in given:
+            return dict(given)
+        # Both codes have the same labels for the same members and sides.
+        keys = [key for key in ("waits", "sides", "jobs") if key in given]
+        old, new = ({key: [given[key][index] for index in given[code]] for key in keys} for code in ("old", "new"))
         given |= new
-        self.places[at] = replace(place, given={"do": "first", "at": at, "name": given["name"], **old})
+        self.places[at] = replace(place, given={"do": given["do"], "at": at, "name": given["name"], **old})
         return self.places[at].given
 
     def _child(self, job: Json, label: str, call: Place) -> Json:
         self.children[label] = call
+        if "task" in call.given:
+            return {"value": label}
         return {"at": label, "body": self._block(job["body"], label, Place(label, site="s"))}
+
+
+def _with_extra(given: Json) -> Json:
+    """Its children get one more argument."""
+    if "waits" in given:
+        return given | {"waits": [_with_extra(each) for each in given["waits"]]}
+    if "jobs" in given:
+        return given | {"jobs": [job | {"extra": True} for job in given["jobs"]]}
+    return given | {"job": given["job"] | {"extra": True}}

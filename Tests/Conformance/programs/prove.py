@@ -17,9 +17,10 @@ from Conformance.programs.judge import judge
 from Conformance.programs.record import Record
 from Conformance.programs.settings import RUNTIMES, Setting, setting_for
 from Conformance.programs.shrinker import shrink, size
+from Conformance.programs.talking import talking
 from Harness.cluster import Cluster
 
-_TITLES = [f"law {number}" for number in range(1, 8)], [f"rule {number}" for number in range(1, 10)]
+_TITLES = [f"law {number}" for number in range(1, 12)], [f"rule {number}" for number in range(1, 10)]
 _BATCH, _CROWD = 200, 24
 
 
@@ -39,7 +40,7 @@ def failures_of(cluster: Cluster, setting: Setting, programs: list[Json]) -> lis
 
 def programs_for(cluster: Cluster, setting: Setting, seeds: range) -> list[Json]:
     features = setting.features(cluster)
-    return [crowded(seed) if setting.is_crowded else generate(seed, features) for seed in seeds]
+    return [crowded(seed) if setting.is_crowded else talking(generate(seed, features), features) for seed in seeds]
 
 
 def shrunk(cluster: Cluster, failure: Failure) -> Failure:
@@ -65,6 +66,8 @@ def described(failure: Failure, *, is_full: bool = False) -> str:
         for event in record.events:
             more = " ".join(str(event.get(key) or "")[-80:] for key in ("owner", "fence", "failure"))
             lines.append(f"{event['at']} {event['event']} {record.labels[event['uuid']]} {more}")
+        for entry in (entry for entries in record.output.values() for entry in entries):
+            lines.append(" ".join(str(entry.get(key) or "") for key in ("position", "kind", "topic", "step", "from", "value")))
         lines += record.logs
     return "\n    ".join(lines)
 

@@ -2,37 +2,27 @@
 
 from collections import Counter
 
-from Conformance.programs.evidence import Evidence, Violation, Violations, is_error
+from Conformance.programs.evidence import Evidence, Violation, Violations, broken_rule, is_error
 from Conformance.programs.generator import CHAIN, Json
 from Conformance.programs.plan import Place
 from Conformance.programs.runs import Run
 from Conformance.programs.surroundings import MAX_FAILURES
 
-#: The workers at the start, and those with the new code.
-_OLD, _NEW = 0, 1
-
-
-def _rule(number: int, kind: str, text: str) -> Violation:
-    return Violation(number, kind, text, is_rule=True)
-
 
 class Rules(Evidence):
     def violations(self) -> Violations:
-        checks = self.errors, self.attempts, self.failures, self.holds, self.changes, self.stops, self.plain_posts, self.posts
+        checks = self.errors, self.attempts, self.failures, self.stops, self.plain_posts, self.posts
         for check in (*checks, self.limits, self.restores, self.retries, self.late_results):
             yield from check()
-
-    def generation(self, line: Json) -> int | None:
-        return self.record.generations.get(self.runs.of(line).worker)
 
     def errors(self) -> Violations:
         for at, given in self.instructions("flaky", "broken"):
             shipped, refunded = self.record.lines("effect", at), self.below(f"{at}.catch.", "effect")
             if shipped and refunded and not self.is_after_restore(shipped[0]):
-                yield _rule(1, "both", f"the step {at} had its effect, and so had the handler of its error")
+                yield broken_rule(1, "both", f"the step {at} had its effect, and so had the handler of its error")
             is_seen = any(is_error(line["value"]) for line in self.seen.get(at, ()))
             if is_seen and len(tries := self.record.lines("tried", at)) < given.get("attempts", MAX_FAILURES):
-                yield _rule(1, "early error", f"the handler got an error of {at} after {len(tries)} attempts")
+                yield broken_rule(1, "early error", f"the handler got an error of {at} after {len(tries)} attempts")
 
     def attempts(self) -> Violations:
         for at, given in self.instructions("attempts"):
@@ -41,14 +31,14 @@ class Rules(Evidence):
             counted = [run for run in runs if not (run.is_cut_off or run.is_cancelled)]
             counts = Counter(sum(each < run.position for each in restores) for run in counted)
             if (most := max(counts.values(), default=0)) > given["attempts"]:
-                yield _rule(2, "attempts", f"the step {at} was tried {most} times instead of {given['attempts']}")
+                yield broken_rule(2, "attempts", f"the step {at} was tried {most} times instead of {given['attempts']}")
 
     def failures(self) -> Violations:
         """No program has an error outside its steps."""
         for position, run in self.runs.ended_by.items():
             if run.ending and run.ending["event"] == "FAILED" and run.worker in self.record.generations:
                 text = f"{self.record.labels[run.ending['uuid']]} failed at {position}: {run.ending['failure'].strip()[-150:]!r}"
-                yield _rule(self.rule_against_failure(run), "failure", text)
+                yield broken_rule(self.rule_against_failure(run), "failure", text)
                 return
 
     def rule_against_failure(self, run: Run) -> int:
@@ -56,95 +46,47 @@ class Rules(Evidence):
             return 1
         if any(self.runs.of(line) is run for line in self.record.lines("tried")):
             return 2
-        return 3 if self.plan.change and self.record.generations[run.worker] == _NEW else 4
-
-    def holds(self) -> Violations:
-        """A rollback must not hide that a job was held up by code that fits."""
-        for note in self.record.lines("rolled_back"):
-            if not self.plan.change:
-                yield _rule(3, "held", f"{note['unfinished']} did not end under code that fits; {note['held']} were held")
-
-    def changes(self) -> Violations:
-        if not (change := self.plan.change):
-            return
-        at, notes = change.given["at"], self.record.lines("rolled_back")
-        was_trashed = bool(self.record.history(self.plan.label, "TRASHED"))
-        winners = {at for at in self.seen if self.places[at].member_of == change.given["at"]}
-        if "old" in change.given and any(self.generation(line) == _OLD for line in self.below(f"{at}.s", "saw")):
-            if was_trashed or notes or len(winners) > 1:
-                yield _rule(3, "passed race", f"{at} did not keep its winner, although the job had passed it")
-        elif was_trashed:
-            yield _rule(3, "trashed", f"the job was trashed after {at} had changed")
-        elif "fits" in change.given:
-            if notes:
-                yield _rule(3, "held", f"{notes[0]['unfinished']} did not end, although {at} only has its children reordered")
-        elif notes and not self.old_lines(change):
-            yield _rule(3, "held", f"{notes[0]['unfinished']} did not end, although the old code had not reached {at}")
-        elif self.must_be_held(change):
-            if not (notes and change.job in notes[0]["held"]):
-                yield _rule(3, "not held", f"{change.job} was not held, although {at} doesn't fit its record")
-            effects = [line["at"] for line in self.record.lines("effect") if self.generation(line) == _NEW]
-            effects = [each for each in effects if "added" not in self.places[each].given]
-            if not change.within and (own := [each for each in effects if self.places[each].job == change.job]):
-                yield _rule(3, "effect", f"{own} had effects, although {at} doesn't fit the record")
-
-    def old_lines(self, change: Place) -> list[Json]:
-        at = change.given["was"]["at"]
-        return [line for line in self.record.ledger if line.get("at") == at and "fence" in line and self.generation(line) == _OLD]
-
-    def must_be_held(self, change: Place) -> bool:
-        """Whether the old instruction was surely recorded, and the job has run under the new code."""
-
-        def is_recorded(line: Json) -> bool:
-            ending = self.runs.of(line).ending
-            # A run may suspend for one branch before it has recorded another's wait.
-            is_awaited = line["event"] == "asked" and not change.within and ending and ending["event"] == "SUSPENDED"
-            return line["event"] == "saw" or bool(is_awaited)
-
-        later = self.below(f"{change.given['at']}.s", "effect") if "old" in change.given else []
-        may_have_passed = any(self.generation(line) == _OLD for line in later)
-        has_run = any(self.generation(line) == _NEW for line in self.record.lines("began", change.job))
-        return has_run and not may_have_passed and any(map(is_recorded, self.old_lines(change)))
+        return 3 if self.plan.change and self.record.generations[run.worker] > 0 else 4
 
     def stops(self) -> Violations:
         for note in self.record.lines("held_at_stop"):
             block = note["at"].rpartition(".")[0]
             if sum(line["fence"] == note["fence"] for line in self.below(f"{block}.", "effect")) > CHAIN:
-                yield _rule(4, "went on", f"a stopping worker began all {CHAIN} steps after {note['at']}")
+                yield broken_rule(4, "went on", f"a stopping worker began all {CHAIN} steps after {note['at']}")
 
     def plain_posts(self) -> Violations:
         for at, _ in self.instructions("after_post"):
             if self.record.lines("effect", at) or self.record.lines("saw", at):
-                yield _rule(5, "went on", f"{at} was taken, although each run would post again before it")
+                yield broken_rule(5, "went on", f"{at} was taken, although each run would post again before it")
 
     def posts(self) -> Violations:
         excused = sum(run.is_cut_off or run.is_cancelled for run in self.runs.ended_by.values())
         for at, given in self.instructions("job"):
             jobs = {line["uuid"] for line in self.record.lines("began", f"{at}.j")}
             if given["do"] == "post" and "plain" not in given and len(jobs) > 1 + excused:
-                yield _rule(6, "posts", f"{at} has posted {len(jobs)} jobs")
+                yield broken_rule(6, "posts", f"{at} has posted {len(jobs)} jobs")
 
     def limits(self) -> Violations:
         for note in self.record.lines("limits"):
             if note["max_run"]:
-                yield _rule(7, "timeout", f"{note['at']} has a max_run, so a new timeout of its task would not apply")
+                yield broken_rule(7, "timeout", f"{note['at']} has a max_run, so a new timeout of its task would not apply")
             if note["failures"] and self.record.history(note["at"], "CONTINUED"):
-                yield _rule(7, "counts", f"{note['at']} still had {note['failures']} failures after it had continued")
+                yield broken_rule(7, "counts", f"{note['at']} still had {note['failures']} failures after it had continued")
 
     def restores(self) -> Violations:
         lines = [line for line in self.record.lines("saw") if is_error(line["value"])]
         own = [line for line in lines if self.places[line["at"]].job == self.plan.label and not self.is_after_restore(line)]
         handled = [line["at"] for line in own if line["value"] != "timed_out" and self.was_handled(line)]
         if handled and self.record.lines("accepted"):
-            yield _rule(8, "not refused", f"a plain restore was accepted, although a step followed the error of {handled[0]}")
+            yield broken_rule(8, "not refused", f"a plain restore was accepted after {handled[0]}'s error was handled")
         if self.record.lines("refused") and not any(self.may_be_handled(self.places[line["at"]]) for line in own):
-            yield _rule(8, "refused", "a plain restore was refused, although no step had followed a failure")
+            yield broken_rule(8, "refused", "a plain restore was refused, although no step had followed a failure")
         for at in sorted({line["at"] for line in lines if self.is_still_failing(line)}):
-            yield _rule(8, "not reopened", f"{at} still failed after the restore")
+            yield broken_rule(8, "not reopened", f"{at} still failed after the restore")
         for at, _ in self.instructions("broken", "job"):
             shipped = [line for line in self.seen.get(at, ()) if not is_error(line["value"]) and self.is_after_restore(line)]
             if shipped and any(self.was_handled(line) for line in lines if line["at"] == at):
-                yield _rule(8, "both", f"{at} was repeated by a restore, although its failure had been handled")
+                yield broken_rule(8, "both", f"{at} was repeated by a restore, although its failure had been handled")
 
     def may_be_handled(self, place: Place) -> bool:
         """Another branch may begin a step, unless all were known to be running."""
@@ -165,7 +107,7 @@ class Rules(Evidence):
                 ended = min((event["position"] for event in self.record.history(hook, "CONSUMED")), default=float("inf"))
                 again = [label for label, place in self.plan.children.items() if call.given["at"] in place.within]
                 if any(event["position"] < ended for label in again for event in self.record.history(label, "CLAIMED")):
-                    yield _rule(9, "too early", f"{call.given['at']} was tried again before its compensation had ended")
+                    yield broken_rule(9, "too early", f"{call.given['at']} was tried again before its compensation had ended")
 
     def late_results(self) -> Violations:
         """The root's compensation must see the result of a child whose last step has had its effect."""
@@ -179,4 +121,4 @@ class Rules(Evidence):
             effects = [line for line in self.record.lines("effect", at) if self.runs.of(line).is_cancelled]
             step = f"{call.given['name']}=done"
             if any(not self.is_excused(line) for line in effects) and step not in views[0]["value"].split(","):
-                yield _rule(9, "late result", f"the compensation did not see that the child of {call.given['at']} had finished")
+                yield broken_rule(9, "late result", f"the compensation did not see that {call.given['at']} had finished")

@@ -1,6 +1,7 @@
 """How each claim of a program's jobs began and ended, as the board's events tell it."""
 
 import math
+import re
 from dataclasses import dataclass
 
 from Conformance.programs.generator import Json
@@ -30,6 +31,11 @@ def is_cancel(event: Json) -> bool:
     return event["event"] == "TRASHED" and (event.get("failure") or "").startswith("cancelled")
 
 
+def _ends_run(event: Json) -> bool:
+    """The claim goes on after a step's failed attempt."""
+    return event["event"] in _ENDINGS and not (event["event"] == "FAILED" and re.match("step '[^']*': ", event["failure"]))
+
+
 class Runs:
     def __init__(self, record: Record) -> None:
         self._all: dict[tuple[str, int], Run] = {}
@@ -43,7 +49,7 @@ class Runs:
                 claims = [key for key in self._all if key[0] == event["uuid"]]
                 if claims and claims[-1][1] == event["fence"]:
                     self._all[claims[-1]].late_steps += tuple(event["step"].split(", "))
-            elif event["event"] in _ENDINGS and (run := current.pop(event["uuid"], None)):
+            elif _ends_run(event) and (run := current.pop(event["uuid"], None)):
                 self.ended_by[event["position"]], run.ending = run, event
                 was_taken = event["event"] == "ABANDONED" or is_cancel(event)
                 run.is_cut_off = event["event"] == "LEASE_EXPIRED" or (was_taken and run.worker in record.killed)

@@ -29,7 +29,7 @@ class Setting:
     #: The runtimes of the workers at the start.
     first: tuple[str, ...]
     #: If any, the first workers are killed midway, and these take over with newly deployed code.
-    #: Jobs that this leaves unfinished get the old code back.
+    #: Jobs that this leaves unfinished get the old code back, and then the new code again.
     second: tuple[str, ...] = ()
     #: Complete jobs leave memory at once.
     is_forgetful: bool = False
@@ -37,10 +37,12 @@ class Setting:
     is_crowded: bool = False
     #: The first workers get SIGTERM instead of being killed.
     is_stopped: bool = False
+    #: A worker with the old code serves the board beside the second ones.
+    is_rolling: bool = False
 
     def __str__(self) -> str:
         workers = " then ".join("+".join(runtimes) for runtimes in (self.first, self.second) if runtimes)
-        traits = [each for each in ("forgetful", "crowded", "stopped") if getattr(self, f"is_{each}")]
+        traits = [each for each in ("forgetful", "crowded", "stopped", "rolling") if getattr(self, f"is_{each}")]
         return ", ".join([workers, *traits])
 
     @property
@@ -51,9 +53,10 @@ class Setting:
         found = frozenset.intersection(*(_calls(each, cluster) for each in self.runtimes))
         if _RACING.issuperset(self.runtimes):
             found |= {"race"}
-        if not self.second:
-            return found - {"version"}
-        return found | ({"rollback", "stop"} if self.is_stopped else {"rollback"})
+        traits = {"rollback": bool(self.second), "stop": self.is_stopped, "rolling": self.is_rolling}
+        # Each library has its own way to count what parallel branches emit outside steps.
+        traits |= {"one runtime": len(self.runtimes) == 1, "shared topics": "swift" not in self.runtimes}
+        return found | {name for name, is_so in traits.items() if is_so}
 
 
 def setting_for(number: int, seed: int, runtimes: list[str]) -> Setting:
@@ -63,4 +66,5 @@ def setting_for(number: int, seed: int, runtimes: list[str]) -> Setting:
     other = chance.choice([each for each in runtimes if each != own] or [own]) if lap % 2 else own
     first, second = ((own, other), chance.choice([(), (other, own)])) if lap % 4 == 3 else ((own,), (other,))
     is_stopped = bool(second) and (lap + lap // 4 + index) % 2 == 0
-    return Setting(first, second, is_forgetful=chance.random() < 0.3, is_stopped=is_stopped)
+    is_rolling = bool(second) and (lap + index) % 3 == 2
+    return Setting(first, second, is_forgetful=chance.random() < 0.3, is_stopped=is_stopped, is_rolling=is_rolling)

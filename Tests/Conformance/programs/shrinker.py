@@ -7,7 +7,7 @@ from Conformance.programs.generator import Block, Json
 
 _MAX_CANDIDATES = 60
 #: A program is as valid without these.
-_OPTIONAL = ("hook", "after", "copies", "shuffle", "group", "slow_hook", "setback")
+_OPTIONAL = ("hook", "after", "copies", "shuffle", "group", "slow_hook", "setback", "emits", "streams", "one_topic")
 
 
 def size(program: Json) -> int:
@@ -26,7 +26,7 @@ def shrink(program: Json, failing: Callable[[list[Json]], list[Json]], rounds: i
 
 def _smaller(part: Json) -> Iterator[Json]:
     """For a program, a child or an instruction. The parts of one that is `fixed` depend on each other, as do those of a race."""
-    if part.get("fixed"):
+    if part.get("fixed") or part.get("chat"):
         return
     for key, value in part.items():
         if key in _OPTIONAL:
@@ -49,7 +49,7 @@ def _smaller_blocks(block: Block) -> Iterator[Block]:
         yield before + after
         if len(block) > 1:
             yield [given]
-        if not given.get("fixed") and "catch" not in given:
+        if not given.get("fixed") and "catch" not in given and given["do"] != "step":
             for inner in [given.get("job", given).get("body"), *given.get("branches", ())]:
                 if inner:
                     yield before + inner + after

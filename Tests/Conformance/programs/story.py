@@ -10,11 +10,12 @@ from Conformance.programs.record import Record
 class Story:
     """Writes the record of the program "p". A job's id is its label, and a line belongs to the latest claim.
 
-    The worker "w" has the old code, "new" the new code, and "again" the old code after the rollback.
+    The worker "w" has the old code, "new" the new code, and "again" the old code after the rollback. "forward" comes last.
     """
 
     def __init__(self, *body, **keys):
-        self.record = Record(Plan({"body": list(body), **keys}, "p"), generations={"w": 0, "new": 1, "again": 2})
+        self.record = Record(Plan({"body": list(body), **keys}, "p"), generations={"w": 0, "new": 1, "again": 2, "forward": 3})
+        self.record.codes = {"w": "old", "new": "new", "again": "old", "forward": "new"}
         self.seconds = 0
         self.claim()
 
@@ -37,6 +38,23 @@ class Story:
 
     def did(self, at="p.0"):
         return self.line("effect", at).saw(f"{at}@1", at)
+
+    def emitted(self):
+        return self.line("emitted", "p.0.e")
+
+    def entry(self, kind, **keys):
+        entries = self.record.output.setdefault("p", [])
+        entries.append({"kind": kind, "position": len(entries), **keys})
+        return self
+
+    def value(self, value, topic="main", step=None):
+        return self.entry("value", topic=topic, step=step, value=value)
+
+    def void(self, step=None):
+        return self.entry("void", topic="main", step=step, **{"from": 0})
+
+    def logged(self):
+        return self.value({"message": f"p.0.e@{self.run['fence']}"}, topic="$log")
 
     def resume(self):
         return self.event("SUSPENDED").claim()
@@ -74,8 +92,20 @@ class Story:
     def deploy(self):
         return self.event("SUSPENDED").claim(worker="new").line("began", "p")
 
-    def roll_back(self, held=("p",)):
-        return self.event("ABANDONED").note("rolled_back", unfinished=["p"], held=held).claim(worker="again")
+    def beside(self):
+        """A worker with the old code, in a rolling deployment."""
+        self.record.generations["beside"], self.record.codes["beside"] = 1, "old"
+        return self.event("SUSPENDED").claim(worker="beside")
+
+    def rest(self, generation, held, awaits=False):
+        left = {"unfinished": ["p"], "held": dict.fromkeys(held, "as planned"), "awaits_rollback": awaits}
+        return self.event("ABANDONED").note("at_rest", generation=generation, **left)
+
+    def roll_back(self, held=("p",), awaits=False):
+        return self.rest(1, held, awaits).claim(worker="again")
+
+    def roll_forward(self, held=("p",)):
+        return self.rest(2, held).claim(worker="forward")
 
     @property
     def verdict(self):

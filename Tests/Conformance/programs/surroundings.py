@@ -1,4 +1,4 @@
-"""What happens to one program from outside: a first failure, signals, the opening of gates, cancels, restores and purges."""
+"""What happens to one program from outside: a first failure, signals, requests, gates, cancels, restores and purges."""
 
 import itertools
 import time
@@ -9,7 +9,9 @@ from typing import Any
 
 from Conformance.board import Board, Refusal, new_uuid, wait_for
 from Conformance.programs.generator import Json
+from Conformance.programs.plan import label_of
 from Conformance.programs.record import Record
+from Conformance.programs.runs import Runs
 
 #: Rounds of the harness for which a cancelled step stays held, so that a compensation has time to start too early.
 _HELD_AFTER_CANCEL = 8
@@ -39,11 +41,13 @@ class Surroundings:
         self._unsent: list[tuple[str, str, Json]] = []
         self._done: set[str] = set()
         self._rounds_since_cancel, self._cancelled_at = 0, 0.0
-        self._held_at_cancel: list[tuple[Json, Callable[[bool], object]]] = []
         self._together = [place for place in self._plan.places.values() if "together" in place.given]
         #: For how many rounds each slow gate has been held.
         self._ages: Counter[tuple[str, int]] = Counter()
         self._rounds_gathering, self._is_counting = 0, False
+        self._is_chat = bool(self._plan.program.get("chat"))
+        #: The complete jobs, whose output has been read.
+        self._read: set[str] = set()
 
     @property
     def needs_calm(self) -> bool:
@@ -53,12 +57,16 @@ class Surroundings:
     def job(self) -> Json:
         hook = {"name": "compensate", "details": {"at": self._hook_label}}
         job = {"uuid": self.root, "name": "program", "details": self._plan.details}
-        job |= {"tags": [self._plan.label], "max_failures": MAX_FAILURES}
+        job |= {"tags": [self._plan.label], "max_failures": MAX_FAILURES} | ({"key": self._plan.label} if self._is_chat else {})
         return job | ({"on_trash": hook} if self._plan.program.get("hook") else {})
 
     def begin(self) -> None:
         if self._plan.program.get("setback"):
             self._board.act(self.root, "abandon", failure="as planned")
+        if (change := self._plan.change) and "answer" in change.given:
+            answer = {"name": f"$version:{change.given['name']}", "value": change.given["answer"], "duration_ms": 2}
+            self._board.act(self.root, "record", strict=True, steps=[answer])
+            self._board.ask(f"jobs/{self.root}/abandon", {"who": "judge"})
         for place in self._plan.places.values():
             if place.given.get("send") == "early" and place.job == self._plan.label:
                 self._served.add(place.given["at"])
@@ -70,9 +78,12 @@ class Surroundings:
             return
         if place.given.get("cancel"):
             self._done.add("reached")
+        if line["event"] == "saw" and "request" in place.given:
+            self._read_answers(line["value"])
         for wait in place.given.get("waits") or ([] if place.member_of else [place.given]):
             when = wait.get("send")
-            if when and wait["at"] not in self._served and line["event"] == ("saw" if when == "late" else "asked"):
+            moment = "saw" if when == "late" else "held" if wait["do"] == "step" else "asked"
+            if when and wait["at"] not in self._served and line["event"] == moment:
                 self._served.add(wait["at"])
                 self._unsent.append((when, line["uuid"], wait))
 
@@ -80,6 +91,12 @@ class Surroundings:
         self.record.events.append(event)
         if event["event"] == "RESTORED":
             self._done.add(f"restored {event['uuid']}")
+        # A forgetful board keeps answers and output for only a minute.
+        if event["event"] in ("CONSUMED", "CONTINUED"):
+            self._read_answers()
+        if event["event"] == "CONSUMED":
+            self._read_output(event["uuid"])
+            self._read.add(event["uuid"])
         if event["event"] == "CONSUMED" and self._plan.program.get("setback"):
             # A forgetful board may not have it any more.
             with suppress(Refusal):
@@ -88,15 +105,38 @@ class Surroundings:
                 limits["is_default"] = job.get("max_failures_is_default")
                 self._note("limits", at=self.record.labels[job["uuid"]], failures=job["failures"], **limits)
 
+    def read_conversations(self) -> None:
+        for uuid in self.record.labels.keys() - self._read:
+            self._read_output(uuid)
+        self._read_answers()
+
+    def _read_output(self, uuid: str) -> None:
+        job = self.record.labels[uuid]
+        if any(place.job == job and place.given["do"] == "emit" for place in self._plan.places.values()):
+            # It may have been purged.
+            with suppress(Refusal):
+                self.record.output[uuid] = self._board.ask(f"jobs/{uuid}/output?limit=1000")["entries"]
+
+    def _read_answers(self, value: str | None = None) -> None:
+        for note in [note for note in self.record.ledger if "request" in note and value in (None, note["value"])]:
+            with suppress(Refusal):
+                self.record.answers[note["request"]] = self._board.ask(f"answer?request={note['request']}")
+
     def see_stop(self) -> None:
         """The workers have had their signal, and the gates will now be opened."""
         for line, _ in self.gates:
             if "stop" in self._given(line):
                 self._note("held_at_stop", at=line["at"], fence=line["fence"])
 
-    def see_rollback(self, unfinished: list[Json]) -> None:
-        labels = [(job["details"]["at"], job) for job in unfinished]
-        self._note("rolled_back", unfinished=[at for at, _ in labels], held=[at for at, job in labels if "held" in job])
+    def see_rest(self, generation: int, unfinished: list[Json]) -> None:
+        """These workers can do no more for the program."""
+        labels = [(label_of(job["details"]), job) for job in unfinished]
+        held = {at: job["held"]["reason"] for at, job in labels if "held" in job}
+        awaits = any(when == "rolled back" for when, _, _ in self._unsent)
+        self._note("at_rest", generation=generation, unfinished=[at for at, _ in labels], held=held, awaits_rollback=awaits)
+
+    def see_rollback(self) -> None:
+        self._done.add("rolled back")
 
     @property
     def is_busy(self) -> bool:
@@ -148,7 +188,8 @@ class Surroundings:
 
     def _open(self, gate: tuple[Json, Callable[[bool], object]]) -> None:
         self.gates.remove(gate)
-        if gate in self._held_at_cancel and time.monotonic() - self._cancelled_at > _SECONDS_TOO_LATE:
+        is_late = "cancel" in self._done and time.monotonic() - self._cancelled_at > _SECONDS_TOO_LATE
+        if is_late and Runs(self.record).of(gate[0]).is_cancelled:
             self._note("held_too_long", at=gate[0]["at"])
         gate[1]("restoring" in self._done)
 
@@ -166,6 +207,8 @@ class Surroundings:
             return self._ages[line["at"], line["fence"]] > _SLOW
         if "together" in given:
             return "apart" in self._done
+        if given["do"] == "step" and "send" in given:
+            return True
         if "stop" in given:
             return "changed" in self._done
         if given["do"] != "step" or "broken" in given or self._rounds_since_cancel > _HELD_AFTER_CANCEL:
@@ -191,9 +234,16 @@ class Surroundings:
 
     def _signal(self, uuid: str, wait: Json) -> None:
         for copy in range(wait.get("copies", 1)):
-            value = f"{wait['signal']}/{next(self._serials)}"
-            if self._is_accepted(uuid, "signal", name=wait["signal"], value=value):
-                self._note("signalled", at=wait["at"], uuid=uuid, value=value)
+            serial = next(self._serials)
+            signal = {"name": wait["signal"], "value": f"{wait['signal']}/{serial}"}
+            # Every third of those for a request is a plain signal.
+            if ("request" in wait or self._is_chat) and serial % 3 != 2:
+                signal["request"] = f"{self._plan.label}-{serial}"
+            if self._is_chat:
+                job = {key: value for key, value in self.job().items() if key != "uuid"}
+                self._note("posted", uuid=self._board.ask("post-with-signal", signal | {"job": job})["uuid"], **signal)
+            elif self._is_accepted(uuid, "signal", **signal):
+                self._note("signalled", at=wait["at"], uuid=uuid, **signal)
             elif copy == 0:
                 # The job has ended, but may come back.
                 self._done.discard(f"restored {uuid}")
@@ -211,7 +261,7 @@ class Surroundings:
                 return
         if self._once("cancel"):
             self._note("cancelling")
-            self._cancelled_at, self._held_at_cancel = time.monotonic(), list(self.gates)
+            self._cancelled_at = time.monotonic()
             if self._is_accepted(self.root, "cancel"):
                 self._note("cancelled")
 
@@ -225,6 +275,7 @@ class Surroundings:
         if (after != "restore" and self.is_busy) or not self._may_restore():
             return
         if after == "purge":
+            self.read_conversations()
             self._board.ask(f"jobs/{self.root}/purge", {})
         elif after == "restore child" and not self._has_restored_child():
             return

@@ -1,7 +1,7 @@
 """Each check of a law can fail, and accepts the nearest history that keeps the laws."""
 
 import pytest
-from Conformance.programs.generator import DAY_MS, call, call_all, generate, parallel, reject, sleep, step, wait
+from Conformance.programs.generator import DAY_MS, call, call_all, generate, parallel, reject, sleep, step, version, wait
 from Conformance.programs.plan import Plan
 from Conformance.programs.shrinker import shrink
 from Conformance.programs.story import Story
@@ -23,6 +23,7 @@ def test_runs_must_agree():
         (wait("asked", signal="a"), "a/0", "b/0"),
         (wait("asked", signal="a", timeout_ms=DAY_MS), "a/0", "timed_out"),
         (call(), "p.0.j", "p.1.j"),
+        (call(task="echo"), "p.0.j", "p.0.was.j"),
         (call_all([[], []]), "p.0.j0,p.0.j1", "p.0.j1,p.0.j0"),
     ],
 )
@@ -51,10 +52,22 @@ def test_a_job_is_trashed_only_by_its_program():
 
 def test_a_version_is_false_exactly_for_jobs_that_had_passed_it():
     def story():
-        return Story({"do": "version", "sides": [[step()], [step()]]})
+        return Story(version([step()], [step()]))
 
     assert story().saw("1").verdict == story().line("passed").did("p.0.s0.0").resume().saw("0").verdict == set()
     assert story().saw("0").verdict == story().line("passed").did("p.0.s0.0").resume().saw("1").verdict == {"law 1 version"}
+
+
+@pytest.mark.parametrize(("answer", "verdict"), [("1", set()), ("0", {"law 1 version"})])
+def test_an_error_inside_a_step_has_not_passed_a_version(answer, verdict):
+    story = Story(step(body=[step(keep=True, catch=[])]), reject(once=True), version([], []))
+    story.line("effect", "p.0.body.0").saw("kept:p.0.body.0@0", "p.0.body.0").did().line("rejected", "p.1").event("TRASHED")
+    assert story.restore().saw("p.0@1").saw(answer, "p.2").verdict == verdict
+
+
+@pytest.mark.parametrize(("answer", "verdict"), [("0", set()), ("1", {"law 1 version"})])
+def test_a_recorded_version_stays(answer, verdict):
+    assert Story(version([], [], removed=True, answer=False)).saw(answer).verdict == verdict
 
 
 def test_a_wait_must_end_beside_a_step():
@@ -190,6 +203,7 @@ def test_programs_have_all_their_keys():
     features = frozenset({"first", "continue", "version", "rollback", "stop"})
     keys = {key for seed in range(300) for place in Plan(generate(seed, features), "p").places.values() for key in place.given}
     assert keys >= {"flaky", "broken", "keep", "rethrow", "was", "renamed", "old", "stop", "slow_hook", "together", "after_post"}
+    assert keys >= {"added", "removed", "answer", "shared", "extra", "task", "body"}
 
 
 def test_the_shrinker_keeps_only_what_the_fault_needs():

@@ -27,6 +27,12 @@ def test_generated_programs_keep_them_on_workers_that_are_stopped(node, setting)
     check(node, replace(setting, is_stopped=True), first=1001 + 30 * SETTINGS.index(setting))
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("setting", SETTINGS, ids=name_of)
+def test_generated_programs_keep_them_on_old_and_new_workers_side_by_side(node, setting):
+    check(node, replace(setting, is_rolling=True), first=2001 + 30 * SETTINGS.index(setting))
+
+
 def check(node, setting, first):
     failures = failures_of(node, setting, programs_for(node, setting, range(first, first + 30)))
     assert not failures, "\n".join([*map(described, failures[1:10]), described(failures[0], is_full=True)])

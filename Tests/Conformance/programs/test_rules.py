@@ -1,7 +1,7 @@
 """Each check of a rule can fail, and accepts the nearest history that keeps the rules."""
 
 import pytest
-from Conformance.programs.generator import CHAIN, DAY_MS, call, parallel, post, reject, sleep, step, wait
+from Conformance.programs.generator import CHAIN, call, parallel, post, reject, sleep, step
 from Conformance.programs.story import Story
 
 
@@ -36,36 +36,6 @@ def test_no_job_fails():
     assert failed(Story(sleep(1, was=step())).deploy()) == {"rule 3 failure"}
     assert failed(Story(step())) == {"rule 4 failure"}
     assert failed(Story(step()).claim(worker="judge")) == set()
-
-
-def test_code_that_does_not_fit_holds_the_job():
-    def story():
-        return Story(step(was=sleep(1)), step()).line("asked", "p.0.was").deploy()
-
-    assert story().roll_back().saw("slept", "p.0.was").did("p.1").verdict == set()
-    assert story().verdict == story().roll_back(held=[]).verdict == {"rule 3 not held"}
-    assert story().line("effect").roll_back().verdict == {"rule 3 effect"}
-    assert story().event("TRASHED").verdict == {"law 1 trashed", "rule 3 trashed"}
-
-
-def test_code_that_fits_holds_no_job():
-    assert Story(step(was=sleep(1))).deploy().did().verdict == set()
-    assert Story(step(was=sleep(1))).deploy().roll_back().verdict == {"rule 3 held"}
-    assert Story(step()).deploy().roll_back().verdict == {"rule 3 held"}
-
-
-def test_a_changed_race_holds_only_the_jobs_that_have_not_passed_it():
-    def story():
-        waits = [wait("asked", signal="a"), sleep(DAY_MS), sleep(0)]
-        race = {"do": "first", "waits": waits, "sides": [[step()]] * 3, "old": [0, 1], "new": [2, 0, 1]}
-        return Story(race).line("asked", "p.0.was")
-
-    def passed():
-        return story().saw("a/0", "p.0.w.0").saw("0", "p.0.was").did("p.0.s0.0").deploy()
-
-    assert story().deploy().roll_back().verdict == passed().saw("a/0", "p.0.w.0").saw("1").verdict == set()
-    assert story().deploy().verdict == {"rule 3 not held"}
-    assert passed().roll_back().verdict == passed().saw("slept", "p.0.w.2").verdict == {"rule 3 passed race"}
 
 
 @pytest.mark.parametrize(("steps", "verdict"), [(1, set()), (1 + CHAIN, {"rule 4 went on"})])

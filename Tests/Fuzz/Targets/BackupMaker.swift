@@ -19,9 +19,10 @@ package enum BackupMaker {
     /// The first one, with the archive of its events.
     package static let withArchive: [UInt8] = {
         do {
-            let (disk, files) = (try folder(), SimulatedDisk())
-            let journal = try JournalService(
-                on: files, cluster: Digests.cluster, options: JournalOptions(), finished: JournalOptions())
+            let disk = try folder()
+            let files = SimulatedDisk()
+            let journal = try ArchiveService(
+                on: files, cluster: Digests.cluster, options: ArchiveOptions(), finished: ArchiveOptions())
             var state = AppliedState()
             let blocks = BlockDecoder { try? BlockCodec.payload(of: $0) }
             state.record(in: journal)
@@ -84,7 +85,8 @@ package enum BackupMaker {
         let disk = SimulatedDisk()
         let (log, _) = try EventLog.open(on: disk, identity: LogIdentity(cluster: Digests.cluster, node: 2), options: options)
         defer { log.close() }
-        var (state, last) = (AppliedState(), EntrySummary.beforeFirst)
+        var state = AppliedState()
+        var last = EntrySummary.beforeFirst
         for calls in SnapshotMaker.blocks {
             let draft = EntryDraft(
                 kind: .commands, term: 3, index: last.index + 1, time: 1000 + last.index, firstCommand: last.nextCommand,

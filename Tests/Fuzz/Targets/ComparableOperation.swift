@@ -17,7 +17,8 @@
                 fields.recording.steps[index].action = .child(job.comparable, isDetached: isDetached)
             }
             command = Result { () throws(Problem) in try fields.command() }
-            (boards, returnsJob) = (fields.boards, fields.returnsJob)
+            boards = fields.boards
+            returnsJob = fields.returnsJob
         }
     }
 

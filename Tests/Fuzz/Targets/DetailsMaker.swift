@@ -6,11 +6,15 @@ import Primitives
 package enum DetailsMaker {
     static let fileName = "details-00000001"
     static let cluster = BlockCodec.clusterTag(Digests.cluster)
-    private static let (headerBytes, leadBytes, entryBytes, trailerBytes) = (24, 40, 12, 12)
+    private static let headerBytes = 24
+    private static let leadBytes = 40
+    private static let entryBytes = 12
+    private static let trailerBytes = 12
 
     /// Two records, of which the second is compressed.
     package static let sample: [UInt8] = {
-        let (disk, text) = (SimulatedDisk(), "\"" + String(repeating: "a", count: 62) + "\"")
+        let disk = SimulatedDisk()
+        let text = "\"" + String(repeating: "a", count: 62) + "\""
         do {
             let store = try DetailsStore(on: disk, cluster: cluster) { _ in }
             _ = try store.append([
@@ -33,7 +37,8 @@ package enum DetailsMaker {
         let index = file.count - trailerBytes - count * entryBytes
         var start = headerBytes
         while start + leadBytes <= file.count {
-            let (length, stored) = (file.number32(at: start + 24), file.number32(at: start + 28))
+            let length = file.number32(at: start + 24)
+            let stored = file.number32(at: start + 28)
             let end = start + leadBytes + Int(stored)
             guard end <= (index < headerBytes ? file.count : index) else { break }
             if stored == length { file.put(checksum(start + leadBytes..<end), at: start + 32) }

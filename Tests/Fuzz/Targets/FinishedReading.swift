@@ -55,22 +55,22 @@ package enum FinishedReading {
             .details
     }
 
-    static func store(with content: [UInt8]) -> JournalService {
+    static func store(with content: [UInt8]) -> ArchiveService {
         let disk = SimulatedDisk()
-        var options = JournalOptions()
+        var options = ArchiveOptions()
         options.kind = .finished
         do {
-            let files = EventJournal(on: disk, cluster: BlockCodec.clusterTag(Digests.cluster), options: options)
+            let files = ArchiveFiles(on: disk, cluster: BlockCodec.clusterTag(Digests.cluster), options: options)
             try files.open()
-            try files.append(JournalBlock(first: positions.lowerBound, count: UInt32(positions.count), time: 5, payload: content))
+            try files.append(ArchiveBlock(first: positions.lowerBound, count: UInt32(positions.count), time: 5, payload: content))
             disk.kill()
-            return try JournalService(on: disk, cluster: Digests.cluster, options: JournalOptions(), finished: options)
+            return try ArchiveService(on: disk, cluster: Digests.cluster, options: ArchiveOptions(), finished: options)
         } catch {
             fatalError("broken promise: finished jobs keep their node from starting: \(error)")
         }
     }
 
-    private static func find(_ search: FinishedSearch, in store: JournalService) -> [FinishedJob] {
+    private static func find(_ search: FinishedSearch, in store: ArchiveService) -> [FinishedJob] {
         guard case .finished(let records, _, _) = store.answer(.finished(search, SearchRange(positions, skipsHoles: true))) else {
             fatalError("broken promise: a search fails without a reason")
         }

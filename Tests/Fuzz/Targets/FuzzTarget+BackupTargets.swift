@@ -11,7 +11,8 @@ extension FuzzTarget {
     /// Corrects the digests and the fields that repeat others. Written from `Docs/Formats/Backup.md`.
     static let backupSealed = FuzzTarget("backup-sealed") { bytes in
         guard bytes.count >= 544 else { return }
-        var (file, offset) = (bytes, 512)
+        var file = bytes
+        var offset = 512
         var parent = Array(file[88..<104])
         while offset + 4 <= file.count - 32, case let end = offset + 4 + Int(file.number32(at: offset)), end <= file.count - 32 {
             let start = offset + 4

@@ -22,7 +22,7 @@ extension FuzzTarget {
         hold(again.map { $0.sameContent(as: value) } ?? false, "a value changes in a round trip")
     }
 
-    /// The rules take checkpoints apart with a reader of their own.
+    /// The rules take checkpoints apart without building values.
     private static func checkMembers(of text: [UInt8], _ value: JSONValue) {
         guard let members = JSONMember.all(in: text) else { return hold(value.members == nil, "an object has no members") }
         let again = try? JSONReader.read(JSONMember.object(members))

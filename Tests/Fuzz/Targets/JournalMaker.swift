@@ -10,7 +10,9 @@ package enum JournalMaker {
     static let fileName = "events-00000001"
     static let indexName = "index-00000001"
     static let job = JobID(high: 0x0102_0304_0506_0708, low: 0x1112_1314_1516_1718)
-    private static let (headerBytes, blockHeaderBytes, pageBytes) = (64, 48, 4096)
+    private static let headerBytes = 64
+    private static let blockHeaderBytes = 48
+    private static let pageBytes = 4096
     private static let cluster = BlockCodec.clusterTag(Digests.cluster)
 
     /// Three events of one job, each in a block of its own. They are too short to be compressed.
@@ -31,7 +33,7 @@ package enum JournalMaker {
         return sealed(index: page)
     }()
 
-    /// What `JournalService` computes of the job.
+    /// What `ArchiveService` computes of the job.
     private static let hash: UInt32 = 0x21e1_6859
 
     private static func page(_ position: UInt64, _ kind: JobEvent.Kind, _ previous: UInt64?) -> EventPage {
@@ -44,7 +46,7 @@ package enum JournalMaker {
     private static func write(_ pages: [EventPage], isFast: Bool = false) -> [(name: String, bytes: [UInt8])] {
         let disk = SimulatedDisk()
         do {
-            let journal = try JournalService(on: disk, cluster: Digests.cluster, options: JournalOptions())
+            let journal = try ArchiveService(on: disk, cluster: Digests.cluster, options: ArchiveOptions())
             if isFast { journal.useFastChecksums() }
             for page in pages { journal.write(page) }
             return try disk.list().map { ($0, disk.contents($0) ?? []) }
@@ -62,7 +64,8 @@ package enum JournalMaker {
         while start + blockHeaderBytes <= file.count {
             let end = start + blockHeaderBytes + Int(file.number32(at: start + 4))
             guard end <= file.count else { break }
-            let (fields, stored) = (Array(file[start..<start + 32]), Array(file[start + blockHeaderBytes..<end]))
+            let fields = Array(file[start..<start + 32])
+            let stored = Array(file[start + blockHeaderBytes..<end])
             if fields.starts(with: "evtx".utf8) {
                 let ofFields = XXH64.checksum(fields, seed: cluster)
                 file.put(ofFields, at: start + 32)

@@ -28,16 +28,16 @@ enum JournalReading {
         readAll(again)
     }
 
-    private static func open(_ disk: SimulatedDisk) -> JournalService {
+    private static func open(_ disk: SimulatedDisk) -> ArchiveService {
         do {
-            return try JournalService(on: disk, cluster: Digests.cluster, options: JournalOptions())
+            return try ArchiveService(on: disk, cluster: Digests.cluster, options: ArchiveOptions())
         } catch {
             fatalError("broken promise: a journal keeps its node from starting: \(error)")
         }
     }
 
     /// Reads from the oldest event on, and begins again behind each gap that is found.
-    private static func readAll(_ journal: JournalService) {
+    private static func readAll(_ journal: ArchiveService) {
         while let oldest = journal.oldest {
             var next = oldest
             while case .events(let events, let end) = journal.answer(
@@ -51,7 +51,7 @@ enum JournalReading {
         }
     }
 
-    private static func last(in journal: JournalService, before end: UInt64 = .max) -> JobEvent? {
+    private static func last(in journal: ArchiveService, before end: UInt64 = .max) -> JobEvent? {
         var before = end
         for _ in 0..<100 {
             guard before > 1 else { return nil }

@@ -10,7 +10,8 @@ enum LogRecovery {
         var identity = report?.identity ?? LogFolderMaker.identity
         // Segments without a superblock don't contain the cluster's name.
         if report?.isSuperblockWhole == false, identity.cluster != Digests.cluster { identity.cluster = Digests.cluster }
-        let (writes, input) = (disk.counters.writes, disk.copy())
+        let writes = disk.counters.writes
+        let input = disk.copy()
         guard let (log, recovery) = try? EventLog.open(on: disk, identity: identity, options: LogFolderMaker.options) else {
             hold(disk.counters.writes == writes, "a refused folder was changed")
             hold(report == nil || report?.identity != identity, "a folder that can be read was refused")
@@ -28,7 +29,8 @@ enum LogRecovery {
 
     /// Every entry can be read or is reported as missing.
     private static func checkEntries(_ log: EventLog, _ recovery: EventLog.Recovery) {
-        let (first, last) = (recovery.base.index + 1, recovery.last.index)
+        let first = recovery.base.index + 1
+        let last = recovery.last.index
         let held = recovery.base.index + UInt64(recovery.entries.count)
         hold(held + UInt64(recovery.afterFirstHole.count) == last, "\(held) entries of \(last)")
         hold(recovery.commit <= held, "a commit beyond what can be read")

@@ -25,6 +25,9 @@ package enum SnapshotMaker {
     /// A state with a race, a cancelled run, a late step, a lost signal, listed purges and an automatic key.
     package static let raceState = applying(raceBlocks, in: .five, events: 1)
 
+    /// A state with output of each kind, a mark, requests, an unread signal, a failed step and a successor.
+    package static let conversationState = applying(conversationBlocks, in: .seven, events: 1)
+
     private static func applying(_ blocks: [[SessionCommand]], in format: DataFormat, events: Int = rememberedEvents) -> [UInt8] {
         var state = AppliedState(rememberedEvents: events)
         var configuration = Configuration(voters: [NodeID(1), NodeID(2), NodeID(3)])
@@ -86,7 +89,9 @@ package enum SnapshotMaker {
     private static let flowBlocks: [[SessionCommand]] = {
         var jobs = (1...6).map { NewJob(id: id($0), name: "n") }
         for (offset, group) in ["a", "a", "a", "b"].enumerated() { jobs[offset].group = group }
-        (jobs[4].after, jobs[4].afterFailed, jobs[5].afterGroup) = ([id(1), id(2)], .wait, "a")
+        jobs[4].after = [id(1), id(2)]
+        jobs[4].afterFailed = .wait
+        jobs[5].afterGroup = "a"
         let policy = GroupPolicy(running: 2, rates: [.init(5, per: .seconds(1), burst: 2)], weight: 3, order: .fifo, maxJobs: 9)
         let schedule = Schedule("s", .cron("0 2 * * *"), job: NewJob(id: id(7), name: "n"), overlap: .queueOne)
         return inTurn([
@@ -99,7 +104,10 @@ package enum SnapshotMaker {
     private static let resultBlocks: [[SessionCommand]] = {
         var jobs = (1...7).map { NewJob(id: id($0), name: "n") }
         for offset in 0..<3 { jobs[offset].group = "a" }
-        (jobs[2].maxRunMilliseconds, jobs[3].afterGroup, jobs[4].after, jobs[6].after) = (9000, "a", [id(1), id(3)], [id(6)])
+        jobs[2].maxRunMilliseconds = 9000
+        jobs[3].afterGroup = "a"
+        jobs[4].after = [id(1), id(3)]
+        jobs[6].after = [id(6)]
         var settings = BoardSettings()
         settings.keepComplete = 1
         func owner(_ number: UInt64) -> ClaimCredential { ClaimCredential(board: "b", job: id(number), who: "w") }
@@ -153,13 +161,17 @@ package enum SnapshotMaker {
         func owner(_ number: UInt64) -> ClaimCredential { ClaimCredential(board: "b", job: id(number), who: "w") }
         func signal(_ number: UInt64) -> Command { .workflow(.signal(board: "b", to: .job(id(number)), name: "s", value: [])) }
         func consume(_ number: UInt64) -> Command { .consume(owner(number), result: nil, followUps: []) }
-        var (next, settings, plan) = (ClaimNext(board: "b", who: "w", count: 5), BoardSettings(), ArchivePlan())
+        var next = ClaimNext(board: "b", who: "w", count: 5)
+        var settings = BoardSettings()
+        var plan = ArchivePlan()
         next.stepSupport = .races
         settings.maxBytes = 1 << 20
-        (plan.limits, plan.erased) = ([.init(node: 1, bytes: 9000, age: 9000)], 1)
+        plan.limits = [.init(node: 1, bytes: 9000, age: 9000)]
+        plan.erased = 1
         let rivals = [NewStep("a", .sleep(.after(milliseconds: 9000))), NewStep("b", .signal("s"))]
         var race = StepRequest(owner(2), steps: rivals, wait: StepWait(["a", "b"], needsAll: false))
-        (race.isRace, race.steps[0].digest) = (true, 7)
+        race.isRace = true
+        race.steps[0].digest = 7
         var blocks = inTurn([
             .configure(board: "b", settings, resets: false), .post(board: "b", jobs: jobs), .claimNext(next),
             signal(3), consume(3), consume(4), consume(5), .purge(board: "b", job: id(4)),
@@ -177,6 +189,31 @@ package enum SnapshotMaker {
             SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .planArchive(.finished, plan)), purge,
         ])
         return blocks
+    }()
+
+    private static let conversationBlocks: [[SessionCommand]] = {
+        let json = Array("1".utf8)
+        func owner(_ number: UInt64) -> ClaimCredential { ClaimCredential(board: "b", job: id(number), who: "w") }
+        func say(_ number: UInt64, key: String) -> Command {
+            var job = NewJob(id: id(number), name: "n")
+            job.key = key
+            return .workflow(.send(SignalRequest(board: "b", to: .post(job), name: "s", value: json, request: "r\(number)")))
+        }
+        func emit(first: UInt64) -> Command {
+            let values = [EmitRequest.Value("t", json: json), EmitRequest.Value("t", json: json, step: "c")]
+            return .workflow(.emit(EmitRequest(owner(1), first: first, values: values, counts: json)))
+        }
+        var steps = [
+            NewStep("a", .signal("s")), NewStep("b", .signal("s")), NewStep("c", .error(json)), NewStep("d", .value(json)),
+        ]
+        steps[3].answer = StepAnswer(to: "r1")
+        var unread = StepRequest(owner(1), steps: [])
+        unread.unread = ["b"]
+        return inTurn([
+            say(1, key: "k"), say(2, key: "l"), say(3, key: "k"), .claimNext(ClaimNext(board: "b", who: "w", count: 2)),
+            emit(first: 0), .workflow(.record(StepRequest(owner(1), steps: steps))), emit(first: 3), .workflow(.record(unread)),
+            .consume(owner(2), result: nil, followUps: []),
+        ])
     }()
 
     /// Each call acknowledges the answers before it, so that the session retains only one.

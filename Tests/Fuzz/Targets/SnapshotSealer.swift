@@ -3,7 +3,9 @@ import EventLog
 /// Corrects the digests of a snapshot file. Written from the descriptions in `EventLog/Snapshots/SnapshotWriter.swift` and
 /// `EventLog/Snapshots/SnapshotContents.swift`.
 enum SnapshotSealer {
-    private static let (headBytes, entryBytes, tailBytes) = (88, 20, 24)
+    private static let headBytes = 88
+    private static let entryBytes = 20
+    private static let tailBytes = 24
 
     /// The file's name.
     static func name(_ index: UInt64) -> String {
@@ -20,16 +22,19 @@ enum SnapshotSealer {
         let tableBytes = headBytes + chunks * entryBytes
         let table = tail - tableBytes - 4 * chunks
         guard table >= 0 else { return nil }
-        var (offset, total) = (0, UInt64(0))
+        var offset = 0
+        var total = UInt64(0)
         for chunk in 0..<chunks {
-            let (entry, lengthAt) = (table + headBytes + chunk * entryBytes, table + tableBytes + 4 * chunk)
+            let entry = table + headBytes + chunk * entryBytes
+            let lengthAt = table + tableBytes + 4 * chunk
             // The last chunk gets the remaining bytes.
             if chunk == chunks - 1, offset <= table { file.put(UInt32(table - offset), at: lengthAt) }
             let end = offset + Int(file.number32(at: lengthAt))
             let length = file.number32(at: entry + 16)
             // A compressed chunk keeps its digest.
             if end <= table, end - offset == Int(length) { file.put(Digests.of(file[offset..<end]), at: entry) }
-            (offset, total) = (end, total + UInt64(length))
+            offset = end
+            total = total + UInt64(length)
         }
         file.put(BlockCodec.clusterTag(Digests.cluster), at: table + 8)
         file.put(UInt32(chunks), at: table + 72)

@@ -6,7 +6,8 @@ import WireFormat
 package enum StateSealer {
     /// Returns the bytes unchanged if no state can be restored from them.
     package static func sealed(_ bytes: [UInt8]) -> [UInt8] {
-        var (starts, offset) = ([Int](), 8)
+        var starts = [Int]()
+        var offset = 8
         while offset + 4 <= bytes.count {
             starts.append(offset)
             offset += 4 + Int(bytes.number32(at: offset))

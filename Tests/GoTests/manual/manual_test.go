@@ -1,4 +1,4 @@
-// Package manual tests the Go code of Docs/Go.md and Docs/Libraries.md.
+// Package manual tests the Go code of Docs/Go.md.
 package manual
 
 import (
@@ -59,6 +59,21 @@ func TestChargeAndFind(t *testing.T) {
 	}
 }
 
+func TestTheDecisionTimesOut(t *testing.T) {
+	ctx := context.Background()
+	clock, client := jobboardtest.NewClock(t)
+	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{})
+	Resize.Handle(worker, decide)
+	handle, err := Resize.Post(ctx, client, Image{"cat.png", 640})
+	if err != nil {
+		t.Fatal(err)
+	}
+	clock.Advance(worker, 73*time.Hour)
+	if job, err := handle.Job(ctx); err != nil || job.State != jobboard.Complete {
+		t.Fatal(job, err)
+	}
+}
+
 func TestRepair(t *testing.T) {
 	ctx, client := context.Background(), jobboardtest.NewClient(t)
 	posted, _ := client.Post(ctx, Resize.Job(Image{}), Resize.Job(Image{}), Publish.Job(""))
@@ -73,15 +88,13 @@ func TestRepair(t *testing.T) {
 
 func TestEveryBlockCompilesAndTheProgramAndTheTestRun(t *testing.T) {
 	root, _ := filepath.Abs("../../..")
+	page, err := os.ReadFile(filepath.Join(root, "Docs/Go.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	var blocks []string
-	for _, name := range []string{"Docs/Go.md", "Docs/Libraries.md"} {
-		page, err := os.ReadFile(filepath.Join(root, name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, match := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
-			blocks = append(blocks, match[1])
-		}
+	for _, match := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
+		blocks = append(blocks, match[1])
 	}
 	folder := t.TempDir()
 	for name, text := range map[string]string{

@@ -100,7 +100,7 @@ func TestTwoProcessesCanCreateTheTablesAtOnce(t *testing.T) {
 
 func TestTheTablesOfBothManualsWork(t *testing.T) {
 	a := newAppWithoutTables(t, newPostgreSQL(t))
-	for _, page := range []string{"PythonFrameworks.md", "Libraries.md"} {
+	for _, page := range []string{"PythonFrameworks.md", "Go.md"} {
 		statements := regexp.MustCompile(`CREATE TABLE IF NOT EXISTS outbox.*\)`).FindAllString(manual(page), -1)
 		equal(t, len(statements) > 0, true)
 		must(a.db.Exec(strings.Join(statements, ";")))

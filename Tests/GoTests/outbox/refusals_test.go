@@ -62,7 +62,7 @@ func TestARefusedRowHoldsUpOnlyTheRowsThatDependOnIt(t *testing.T) {
 			mail.Job(14, jobboard.After(uuid(1)), jobboard.Group("c")),
 			mail.Job(15, jobboard.AfterGroup("c")),
 			mail.Job("elsewhere", jobboard.AfterGroup("a"), jobboard.Board(a.client.Board()+"-b")),
-			paused.Job("stale", key, replace),
+			mail.Job("stale", key, replace, jobboard.After(uuid(1))),
 			mail.Job(16, key, replace),
 		)
 		count, err := a.flush()

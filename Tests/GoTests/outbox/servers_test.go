@@ -78,7 +78,7 @@ func newMariaDB(t *testing.T) address {
 
 // newSQLite has the manual's settings, but a timeout that is long enough for a busy machine.
 func newSQLite(t *testing.T) address {
-	settings := regexp.MustCompile("`file:app.db(\\?.*?)`").FindStringSubmatch(manual("Libraries.md"))[1]
+	settings := regexp.MustCompile("`file:app.db(\\?.*?)`").FindStringSubmatch(manual("Go.md"))[1]
 	settings = strings.Replace(settings, "_busy_timeout=", "_busy_timeout=30", 1)
 	a := address{outbox.SQLite, "sqlite3", "file:" + t.TempDir() + "/app.db" + settings}
 	check(a.open(t).Ping())

@@ -8,6 +8,7 @@ import Simulation
 ///     MutantHunt flow NODES SEEDS [FIRST]        the same, but only those with groups, schedules and dependencies
 ///     MutantHunt archive NODES SEEDS [FIRST]     the same, but only those with journals and finished jobs
 ///     MutantHunt workflows NODES SEEDS [FIRST]   the same, but only those with workflows
+///     MutantHunt chats NODES SEEDS [FIRST]       the same, but only those with conversations
 ///     MutantHunt disks NODES SEEDS [FIRST]       the same, but only those with full disks and details files
 ///     MutantHunt stops NODES SEEDS [FIRST]       the stops that `check quorum` approves under random cuts
 ///     MutantHunt takeover SEEDS [FIRST]          a leader that is cut off from two of five nodes, while a third is full
@@ -26,13 +27,14 @@ import Simulation
         let words = Array(CommandLine.arguments.dropFirst())
         switch (words.first, words.count) {
         case ("simulator", 3...4), ("members", 3...4), ("flow", 3...4), ("archive", 3...4), ("workflows", 3...4),
-            ("sickness", 3...4), ("disks", 3...4):
+            ("sickness", 3...4), ("disks", 3...4), ("chats", 3...4):
             guard let nodes = Int(words[1]), (1...15).contains(nodes) else { usage() }
             sweep(words[2...]) { seed in
                 if words[0] == "members", !Feature.members.isDrawn(by: seed) { return }
                 if words[0] == "flow", !Feature.groups.isDrawn(by: seed) { return }
                 if words[0] == "archive", !Feature.journals.isDrawn(by: seed) || !Feature.results.isDrawn(by: seed) { return }
                 if words[0] == "workflows", !Feature.workflows.isDrawn(by: seed) { return }
+                if words[0] == "chats", !Feature.conversations.isDrawn(by: seed) { return }
                 if words[0] == "sickness", FaultPlan(seed: seed).sicknessTrial == 0 { return }
                 if words[0] == "disks", !FaultPlan.fillsDisksWithDetails(seed: seed) { return }
                 var cluster = SimulatedCluster(seed: seed, nodes: nodes)
@@ -93,7 +95,7 @@ import Simulation
     }
 
     private static func usage() -> Never {
-        say("usage: MutantHunt simulator|members|flow|archive|workflows|sickness|disks|stops NODES SEEDS [FIRST]")
+        say("usage: MutantHunt simulator|members|flow|archive|workflows|chats|sickness|disks|stops NODES SEEDS [FIRST]")
         say("       MutantHunt takeover|room|laws|details|log SEEDS [FIRST] | search NAME")
         exit(64)
     }

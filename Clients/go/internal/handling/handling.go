@@ -1,4 +1,4 @@
-// Package handling lets the packages that post jobs ask whether a handler's context allows that.
+// Package handling lets the packages that post jobs ask whether a handler's context and the job allow that.
 package handling
 
 import "context"
@@ -13,3 +13,6 @@ func CheckPost(ctx context.Context) error {
 	}
 	return nil
 }
+
+// CheckDeferred takes a job that a relay will post later. The package jobboard sets it.
+var CheckDeferred func(job any) error

@@ -102,6 +102,22 @@ func (r *Reader) Raw() []byte {
 	return nil
 }
 
+// IsDeeperThan reports whether valid JSON has more levels of arrays and objects.
+func IsDeeperThan(data []byte, limit int) bool {
+	depth := 0
+	for i := 0; len(data) > 2*limit && i < len(data) && depth <= limit; i++ {
+		switch data[i] {
+		case '"':
+			i = endOfString(data, i)
+		case '{', '[':
+			depth++
+		case '}', ']':
+			depth--
+		}
+	}
+	return depth > limit
+}
+
 // endOfString returns the index of the closing quote, or the data's length.
 func endOfString(data []byte, i int) int {
 	for {

@@ -4,10 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
-	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/wire"
 )
 
@@ -15,18 +13,20 @@ import (
 
 // Timed adds to a [Result] or an attempt how long the step's function ran.
 func (s NewStep) Timed(took time.Duration) NewStep {
-	open := jsontext.Object(s.Body[: len(s.Body)-1 : len(s.Body)-1])
-	s.Body = open.Int("duration_ms", max(wire.Milliseconds(took), 1)).End()
+	s.Body = s.reopenBody().Int("duration_ms", max(wire.Milliseconds(took), 1)).End()
 	return s
 }
 
 // FailedAttempts counts those of a step, since the job was last restored.
 func (c *Core) FailedAttempts(name string) int { return len(c.journal.attempts[name]) }
 
+// HasRoomForStack reports whether an error may be stored with its stack. Stacks must not be what fills a job.
+func (c *Core) HasRoomForStack() bool { return c.journal.bytes < 1<<20 }
+
 // Attempt returns the record of a step's failure, or false if the job has no room for it. A negative delay is the board's.
 func (c *Core) Attempt(name string, failure []byte, delay time.Duration) (NewStep, bool) {
 	j := c.journal
-	prefix := attemptPrefix + strings.ToValidUTF8(name[:min(len(name), 200)], "") + ":"
+	prefix := attemptPrefix + stem(name) + ":"
 	step := NewStep{Kind: "sleep"}
 	for number, isUsed := 1, true; isUsed; number++ {
 		step.Name = prefix + strconv.Itoa(number)

@@ -67,7 +67,8 @@ func (c *Core) busyFor(now time.Time) time.Duration {
 // NeedsEarlyRecord reports whether other branches of Parallel go on beside a wait that isn't settled.
 func (c *Core) NeedsEarlyRecord(w *Wait) bool { return !w.isSettled && c.running > 0 }
 
-// EarlyRecords returns the requests that let the clocks and children of waits run while other branches work.
+// EarlyRecords returns the requests that let the clocks and children of waits run while other branches work. If one
+// that begins with a mark fails, the later ones must wait.
 func (c *Core) EarlyRecords() [][]NewStep {
 	c.unrecorded = slices.DeleteFunc(c.unrecorded, func(w *Wait) bool {
 		return w.IsOver || len(c.journal.missing([]*Wait{w})) == 0
@@ -76,11 +77,11 @@ func (c *Core) EarlyRecords() [][]NewStep {
 		// The run may end in a hold, which must leave nothing behind.
 		return nil
 	}
-	steps := c.journal.missing(c.unrecorded)
 	// A refused child must not hold up the others' clocks.
 	isCall := func(step NewStep) bool { return step.Board != "" && step.Race == "" }
-	calls := slices.DeleteFunc(slices.Clone(steps), func(step NewStep) bool { return !isCall(step) })
-	batches := slices.Concat(Batches(slices.DeleteFunc(steps, isCall)), Batches(calls))
+	calls, others := split(c.journal.missing(c.unrecorded), isCall)
+	fingerprints, marks := split(c.MarksBeforeWaits(c.unrecorded...), NewStep.hasFingerprints)
+	batches := slices.Concat(Batches(marks, nil), Batches(nil, others), Batches(fingerprints, calls))
 	return slices.DeleteFunc(batches, func(batch []NewStep) bool { return len(batch) == 0 })
 }
 
@@ -88,7 +89,9 @@ func (c *Core) EarlyRecords() [][]NewStep {
 func (c *Core) RecordedEarly(steps []NewStep, now time.Time) {
 	for _, step := range steps {
 		c.Told(step.Handled)
-		if _, isKnown := c.journal.steps[step.Name]; !isKnown {
+		if IsMark(step.Name) {
+			c.Marked(step)
+		} else if !c.journal.has(step.Name) {
 			c.journal.note(step.recorded("pending", nil, now))
 		}
 	}

@@ -95,7 +95,24 @@ func duration(number, unit string) time.Duration {
 	return d
 }
 
-func childDigest(job string) string { return replay.Digest([]byte("child\n" + strconv.Quote(job))) }
+// childOf reads a job: a word, or a task and an object.
+func childOf(job string) replay.NewStep {
+	child := replay.NewStep{Kind: "child", Board: "board", Task: "child", Details: []byte(strconv.Quote(job))}
+	if i := strings.IndexByte(job, '{'); i >= 0 {
+		child.Task = job[:i]
+		child.Details = []byte(job[i:])
+	}
+	child.Digest = replay.Digest(jsontext.AppendCanonical([]byte(child.Task+"\n"), child.Details))
+	child.AddJob = func(body jsontext.Object) (jsontext.Object, error) { return body, nil }
+	return child
+}
+
+// fingerprintOf returns the mark for a job.
+func fingerprintOf(job string) replay.Step {
+	child := childOf(job)
+	value := jsontext.Must(map[string]string{child.Digest: replay.Fingerprint(child.Task, child.Details)})
+	return replay.Step{Name: "$retry#parts:#calls:" + child.Digest, Kind: "value", State: "done", Value: value}
+}
 
 // stepOf reads the line "has" of the job's nth step.
 func stepOf(e event, n int) replay.Step {
@@ -103,6 +120,7 @@ func stepOf(e event, n int) replay.Step {
 	base, _, _ := strings.Cut(step.Name, "#")
 	step.StartedOn = time.Unix(0, 0).Add(duration(cmp.Or(e.options["began"], strconv.Itoa(n)), "s"))
 	step.AttemptOf, step.IsHandled = e.options["of"], e.options["handled"] != ""
+	step.IsTimed = strings.HasPrefix(step.Name, replay.VersionPrefix) && e.options["old"] == ""
 	step.Race, _ = strconv.Atoi(e.options["race"])
 	if e.options["ended"] != "" {
 		step.EndedOn = time.Unix(0, 0).Add(duration(e.options["ended"], "s"))
@@ -117,7 +135,7 @@ func stepOf(e event, n int) replay.Step {
 	}
 	switch {
 	case e.options["job"] != "":
-		step.Digest = childDigest(e.options["job"])
+		step.Digest = childOf(e.options["job"]).Digest
 	case e.options["after"] != "":
 		step.Digest = replay.Digest([]byte(e.options["after"]))
 	case e.options["anchor"] != "":
@@ -128,6 +146,7 @@ func stepOf(e event, n int) replay.Step {
 
 // claimOf reads the first lines of a case, and returns the others.
 func claimOf(events []event) (claim replay.Claim, rest []event) {
+	var marks []replay.Step
 	for _, e := range events {
 		switch e.verb {
 		case "unrecorded":
@@ -135,12 +154,16 @@ func claimOf(events []event) (claim replay.Claim, rest []event) {
 		case "has":
 			claim.Steps = append(claim.Steps, stepOf(e, len(claim.Steps)+1))
 			claim.HasUnrecordedErrors = claim.HasUnrecordedErrors || e.words[0] == replay.UnrecordedStep
+			if e.options["checked"] != "" {
+				marks = append(marks, fingerprintOf(e.options["job"]))
+			}
 		case "inbox":
 			claim.Signals = append(claim.Signals, replay.Signal{Name: e.words[0], Value: e.value()})
 		default:
 			rest = append(rest, e)
 		}
 	}
+	claim.Steps = append(marks, claim.Steps...)
 	var settled []*replay.Step
 	for i, step := range claim.Steps {
 		if !step.EndedOn.IsZero() && step.State != "withdrawn" {
@@ -171,9 +194,7 @@ func membersOf(prefix string, words []string) (members []replay.NewStep) {
 		case "signal":
 			step.Signal = argument
 		case "child":
-			step.Board = "board"
-			step.Digest = childDigest(argument)
-			step.AddJob = func(body jsontext.Object) (jsontext.Object, error) { return body, nil }
+			step = childOf(argument)
 		}
 		members = append(members, step)
 	}

@@ -30,7 +30,10 @@ type Core struct {
 	// BranchGrace is how long other branches get to ask for their steps before the job is held for those. The caller sets it.
 	BranchGrace time.Duration
 
-	hasNewWork bool
+	// emptyLists has the stems of the lists that were empty in this run, and unmarkedLists those that may still need a mark.
+	emptyLists, unmarkedLists map[string]bool
+	// openWaits is nil until skippedWaits is called.
+	openWaits []Step
 	// hasSkippedStep is set once a branch has stopped at a step that may not run. Its recorded waits may come after that.
 	hasSkippedStep bool
 	// isInboxStale is set once a wait was left to take its signal on the cluster.
@@ -39,15 +42,20 @@ type Core struct {
 	raised map[string]bool
 	// lastFailed is the last step whose function's error the handler has got.
 	lastFailed string
+	// unreplayed names the steps for IsReplaying. Those that this run has passed are cut off the front.
+	unreplayed []string
+	output     outputCounts
 	warnings   []Warning
 	warned     map[string]bool
 }
 
 // New returns the core for a run.
 func New(claim Claim) *Core {
+	j := newJournal(claim)
 	return &Core{
-		Branches: Branches{open: map[string]openStep{}}, claim: claim, journal: newJournal(claim),
+		Branches: Branches{open: map[string]openStep{}}, claim: claim, journal: j, unreplayed: j.earlier,
 		warned: map[string]bool{}, raised: map[string]bool{},
+		emptyLists: map[string]bool{}, unmarkedLists: map[string]bool{},
 	}
 }
 
@@ -87,8 +95,7 @@ type Warning struct {
 }
 
 var messages = map[string]string{
-	"other_child": "a call matches no recorded child, and gets the outcome of one with other details",
-	"older_code":  "a job has a version that its handler has not asked for; is this worker's code older?",
+	"other_child": "a call gets the outcome of a child with other details, which an older library has recorded",
 	"stalled": "a step has run for a minute while another branch waits; if that branch holds a lock that " +
 		"the step needs, such as a file's, release it before the wait",
 }

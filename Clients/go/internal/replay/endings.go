@@ -8,16 +8,16 @@ import (
 
 // Suspension ends a run whose job has to wait.
 type Suspension struct {
-	// The job records Steps, and waits for all or any of Awaited.
-	Steps    []NewStep
-	Awaited  []string
-	NeedsAll bool
+	// The job records Marks and Steps, and waits for all or any of Awaited.
+	Marks, Steps []NewStep
+	Awaited      []string
+	NeedsAll     bool
 }
 
 // Suspend takes at least one wait.
 func (c *Core) Suspend(waits []*Wait) Suspension {
 	j := c.journal
-	s := Suspension{Steps: j.missing(waits)}
+	s := Suspension{Marks: c.MarksBeforeWaits(waits...), Steps: j.missing(waits)}
 	if len(waits) == 1 {
 		names := j.awaited(waits[0])
 		s.Awaited = names[max(len(names)-MaxStepsAtOnce, 0):]
@@ -62,13 +62,13 @@ func (c *Core) Unread() (steps []Step) {
 	j := c.journal
 	var lastBegun time.Time
 	for _, step := range j.steps {
-		if step.StartedOn.After(lastBegun) {
+		if step.StartedOn.After(lastBegun) && !IsMark(step.Name) {
 			lastBegun = step.StartedOn
 		}
 	}
 	for name, step := range j.steps {
 		// This run has skipped the wait, but an earlier run has gone on after it.
-		wasPassed := !j.used[name] && step.State == "done" && lastBegun.After(step.EndedOn)
+		wasPassed := !j.used[name] && step.State == "done" && lastBegun.After(step.EndedOn) && !j.isBoundBy(skippedMark, name)
 		if step.Kind == "signal" && !j.received[name] && !wasPassed && (step.State == "done" || step.State == "pending") {
 			steps = append(steps, step)
 		}
@@ -82,6 +82,3 @@ func (c *Core) Unread() (steps []Step) {
 	slices.SortFunc(steps, func(a, b Step) int { return cmp.Or(cmp.Compare(a.State, b.State), cmp.Compare(a.Name, b.Name)) })
 	return steps
 }
-
-// InboxSize counts the signals that no wait has taken.
-func (c *Core) InboxSize() int { return len(c.journal.inbox) }

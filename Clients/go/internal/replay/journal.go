@@ -2,8 +2,8 @@ package replay
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
+	"strings"
 )
 
 const (
@@ -26,6 +26,7 @@ func otherKind(name, recorded, kind string) error {
 
 // journal is a run's view of its job's steps.
 type journal struct {
+	decisions
 	// steps has what a run must not repeat, and reopened what a restore has left to be recorded again.
 	steps, reopened map[string]Step
 	inbox           []Signal
@@ -41,12 +42,18 @@ type journal struct {
 	settled []*Step
 	// places has the place of each step in the claim, from 1.
 	places map[string]int
+	// accepted is the place of the job's last mark of that kind, or 0.
+	accepted int
+	// fingerprints is nil until fingerprintOf is called.
+	fingerprints map[string]string
 	// A result from inside another step is never asked for again, so skipsResults is set once a wait was held up in vain.
 	skipsResults bool
 	// All steps are known up to lastOrder.
 	lastOrder int
 	// count and bytes are the room that the steps and signals take, including the steps that have only begun.
 	count, bytes int
+	// outputMarkBytes is the part of that which is kept for the next mark of output, or 0.
+	outputMarkBytes int
 }
 
 func newJournal(claim Claim) *journal {
@@ -70,6 +77,9 @@ func newJournal(claim Claim) *journal {
 			j.reopened[step.Name] = step
 			continue
 		}
+		if strings.HasPrefix(step.Name, acceptedMark) {
+			j.accepted = i + 1
+		}
 		if step.AttemptOf != "" && step.State != "withdrawn" {
 			j.attempts[step.AttemptOf] = append(j.attempts[step.AttemptOf], step.Name)
 		}
@@ -79,6 +89,7 @@ func newJournal(claim Claim) *journal {
 	}
 	slices.SortFunc(j.settled, func(a, b *Step) int { return cmp.Compare(a.Order, b.Order) })
 	j.addToSeries(claim.Steps)
+	j.addToDecisions(claim.Steps)
 	for _, kept := range claim.Kept {
 		if step, ok := j.steps[kept.Name]; !ok || (step.Kind == "value" && step.State != "done") {
 			j.steps[kept.Name] = kept
@@ -130,6 +141,7 @@ func (j *journal) note(step Step) Step {
 		j.bytes += len(step.Value) - len(j.steps[step.Name].Value)
 	}
 	j.steps[step.Name] = step
+	j.outputMarkBytes = 0
 	return step
 }
 
@@ -207,12 +219,12 @@ func (j *journal) oldestSignal(steps []NewStep) (signal, step int) {
 	return -1, -1
 }
 
-func (j *journal) takeSignal(index int) json.RawMessage {
+func (j *journal) takeSignal(index int) Signal {
 	signal := j.inbox[index]
 	j.inbox = slices.Delete(j.inbox, index, index+1)
 	j.count--
 	j.bytes -= stepOverhead + len(signal.Name) + len(signal.Value)
-	return signal.Value
+	return signal
 }
 
 func (j *journal) missing(waits []*Wait) (steps []NewStep) {

@@ -67,23 +67,30 @@ func ambiguous(name string) error {
 	return refuse(Ambiguous, "concurrent waits have the name %q, and could be swapped between runs; give each its own", name)
 }
 
-// checkCall takes the digests of the children, and the steps that the job has for them.
-func (c *Core) checkCall(name string, digests []string, recorded []Step, isList bool) error {
+// checkCall takes the children, and the steps that the job has for them.
+func (c *Core) checkCall(name string, children []NewStep, recorded []Step, isList bool) error {
 	if len(recorded) == 0 && isList {
 		return c.checkKind(name, listKind)
 	} else if len(recorded) == 0 {
 		return c.checkKind(name, "child")
 	}
-	count := len(digests)
+	count := len(children)
 	if len(recorded) == count {
 		return nil
 	}
 	wanted := map[string]bool{"": true}
-	for _, digest := range digests {
-		wanted[digest] = true
+	for _, child := range children {
+		wanted[child.Digest] = true
 	}
 	// A quota, the size of a request or a restore may have left out the rest of the same list.
-	isOther := func(step Step) bool { return !wanted[step.Digest] }
+	isOther := func(step Step) bool {
+		if wanted[step.Digest] {
+			return false
+		}
+		// Matching finds out whether a child with a fingerprint fits.
+		_, isChecked := c.journal.fingerprintOf(step.Digest)
+		return !isChecked && !c.journal.isAccepted(step.Name)
+	}
 	if len(recorded) < count && !slices.ContainsFunc(recorded, isOther) && !c.hasPassedAll(recorded) {
 		return nil
 	}

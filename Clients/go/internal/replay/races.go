@@ -30,6 +30,11 @@ func (c *Core) addRace(w *Wait, name string, r *Request) error {
 		if err := c.checkMembers(name, r.steps, recorded); err != nil {
 			return err
 		}
+		if !slices.ContainsFunc(recorded, c.hasPassed) {
+			if err := c.matchRivals(w, recorded); err != nil {
+				return err
+			}
+		}
 	}
 	if isRecorded {
 		for _, step := range recorded {
@@ -39,7 +44,12 @@ func (c *Core) addRace(w *Wait, name string, r *Request) error {
 		}
 		return nil
 	}
-	for i, step := range r.steps {
+	// A restore has reopened the children in their places, and the race is recorded again.
+	members := slices.Clone(r.steps)
+	for place, member := range w.matched {
+		members[place] = r.steps[member]
+	}
+	for i, step := range members {
 		step.Name = memberName(name, i)
 		step.Race = name
 		step.Digest = cmp.Or(step.Digest, r.digest)
@@ -56,8 +66,33 @@ func (s NewStep) fits(step Step) bool {
 	return s.isKindOf(step) && s.Deadline.fits(step) && (s.Digest == "" || s.Digest == step.Digest)
 }
 
+// matchRivals matches the children of an open race as those of a list. The members have the kinds of the recorded steps.
+func (c *Core) matchRivals(w *Wait, recorded []Step) error {
+	var indexes []int
+	var children []NewStep
+	var steps []Step
+	for i, member := range w.members {
+		if member.Kind == "child" {
+			indexes = append(indexes, i)
+			children = append(children, member)
+			steps = append(steps, recorded[i])
+		}
+	}
+	places, err := c.journal.matchChildren(children, steps)
+	w.matched = map[int]int{}
+	for child, place := range places {
+		w.matched[indexes[place]] = indexes[child]
+	}
+	return err
+}
+
 // indexOfWinner finds the member that a step was recorded for, even if the members have changed places since.
-func (c *Core) indexOfWinner(winner Step, place int, members []NewStep) (int, error) {
+func (c *Core) indexOfWinner(w *Wait, winner Step, place int) (int, error) {
+	members := w.members
+	if index, isMatched := w.matched[place]; isMatched {
+		c.warnIfUnchecked(members[index], winner)
+		return index, nil
+	}
 	isInPlace := place < len(members) && members[place].isKindOf(winner)
 	// A duration may be computed, and so be another member's by chance.
 	if isInPlace && (winner.Kind != "child" || members[place].fits(winner)) {
@@ -66,13 +101,18 @@ func (c *Core) indexOfWinner(winner Step, place int, members []NewStep) (int, er
 	if index := slices.IndexFunc(members, func(member NewStep) bool { return member.fits(winner) }); index >= 0 {
 		return index, nil
 	}
-	if isInPlace {
-		c.warn("other_child", "step", winner.Name)
+	mayBeWinner := func(member NewStep) bool {
+		return member.isKindOf(winner) && (winner.Kind != "child" || c.journal.fits(member, winner))
+	}
+	if isInPlace && mayBeWinner(members[place]) {
+		c.warnIfUnchecked(members[place], winner)
 		return place, nil
 	}
-	index := slices.IndexFunc(members, func(member NewStep) bool { return member.isKindOf(winner) })
-	if index >= 0 && c.hasPassed(winner) {
+	if index := slices.IndexFunc(members, mayBeWinner); index >= 0 && c.hasPassed(winner) {
 		return index, nil
+	}
+	if winner.Kind == "child" {
+		return -1, otherChild(winner)
 	}
 	return -1, refuse(Changed, "the step %q has won its race, but First has no such wait any more; rename the race", winner.Name)
 }

@@ -19,13 +19,16 @@ type NewStep struct {
 	Name, Kind, Signal string
 	Deadline           Deadline
 	// These are set for a child. AddJob adds the child's job to the step's body.
-	Board, Digest string
-	AddJob        func(jsontext.Object) (jsontext.Object, error)
+	Board, Digest, Task string
+	Details             []byte
+	AddJob              func(jsontext.Object) (jsontext.Object, error)
 	// Race names the race that the step is in, and Body is the step's JSON. The core sets both.
 	Race string
 	Body []byte
 	// Handled has the errors that the handler had got when it asked for the step.
 	Handled []string
+	// value is set for a mark.
+	value []byte
 }
 
 func stepBody(name, kind string) jsontext.Object {
@@ -37,14 +40,23 @@ func Result(name, kind string, value []byte) NewStep {
 	return NewStep{Name: name, Kind: kind, Body: stepBody(name, kind).Raw("value", value).End()}
 }
 
+// reopenBody returns a copy of the body that takes further members.
+func (s NewStep) reopenBody() jsontext.Object { return slices.Clip(s.Body[:len(s.Body)-1]) }
+
+// Answering makes a [Result] the answer to a request, or its refusal.
+func (s NewStep) Answering(request string, refuses bool) NewStep {
+	s.Body = s.reopenBody().String("answers", request).Flag("refuses", refuses).End()
+	return s
+}
+
 // recorded returns a wait's step as the cluster has just recorded it.
 func (s NewStep) recorded(state string, value json.RawMessage, now time.Time) Step {
 	return Step{Name: s.Name, Kind: s.Kind, State: state, Value: value, Signal: s.Signal, Until: s.Deadline.from(now)}
 }
 
 // Batches splits steps into requests, of which there is at least one. Each race has its own. Of the other steps, the
-// children come first, board by board.
-func Batches(steps []NewStep) [][]NewStep {
+// children come first, board by board. Fingerprints share the first request with children that may have them.
+func Batches(marks, steps []NewStep) [][]NewStep {
 	steps = slices.Clone(steps)
 	slices.SortStableFunc(steps, func(a, b NewStep) int {
 		if cmp.Or(a.Race, b.Race) != "" {
@@ -52,11 +64,14 @@ func Batches(steps []NewStep) [][]NewStep {
 		}
 		return strings.Compare(b.Board, a.Board)
 	})
+	fingerprints, marks := split(marks, NewStep.hasFingerprints)
+	races, others := split(steps, func(step NewStep) bool { return step.Race != "" })
 	batches := [][]NewStep{nil}
 	size := 0
-	for _, step := range steps {
+	for _, step := range slices.Concat(marks, races, fingerprints, others) {
 		if last := batches[len(batches)-1]; len(last) > 0 {
-			isOtherBoard := step.Board != "" && step.Board != last[0].Board
+			board := last[len(last)-1].Board
+			isOtherBoard := step.Board != "" && board != "" && step.Board != board
 			isFull := len(last) == MaxStepsAtOnce || size+len(step.Body) > wire.MaxValueBytes
 			if step.Race != last[0].Race || (step.Race == "" && (isOtherBoard || isFull)) {
 				batches = append(batches, nil)
@@ -66,7 +81,23 @@ func Batches(steps []NewStep) [][]NewStep {
 		batches[len(batches)-1] = append(batches[len(batches)-1], step)
 		size += len(step.Body)
 	}
+	for i, batch := range batches {
+		// Fingerprints follow their children, so that a restore from one of those drops them too.
+		fingerprints, others := split(batch, NewStep.hasFingerprints)
+		batches[i] = append(others, fingerprints...)
+	}
 	return batches
+}
+
+func split(steps []NewStep, is func(NewStep) bool) (chosen, others []NewStep) {
+	for _, step := range steps {
+		if is(step) {
+			chosen = append(chosen, step)
+		} else {
+			others = append(others, step)
+		}
+	}
+	return chosen, others
 }
 
 // Deadline is when a sleep or a wait ends: after a delay, at a time, or never.

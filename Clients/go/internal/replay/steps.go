@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"encoding/json"
 	"strings"
 	"time"
@@ -22,12 +23,16 @@ type Step struct {
 	// AttemptOf is set in the sleep after a failed attempt. IsHandled says that the job has gone on after the step's error.
 	AttemptOf string
 	IsHandled bool
+	// IsTimed says that it has a duration of over 1 ms, which no version of 0.6.0 has.
+	IsTimed bool
+	// Request is set in a wait that has taken a signal whose sender awaits an answer.
+	Request string
 }
 
 // Signal is in a job's inbox.
 type Signal struct {
-	Name  string
-	Value json.RawMessage
+	Name, Request string
+	Value         json.RawMessage
 }
 
 // The names of the steps that the libraries make for themselves.
@@ -36,7 +41,7 @@ const (
 	// OutcomeStep takes a refused outcome that the checkpoint can't hold.
 	OutcomeStep = "$refused outcome"
 	// UnrecordedStep marks a job with unrecorded errors, since the cluster forgets that at its first hold, attempt or error.
-	UnrecordedStep = retryStep + "#unrecorded-errors"
+	UnrecordedStep = markPrefix + "unrecorded-errors"
 	// Stored jobs have sleeps of this name. All libraries skip it, and every name that continues with a "#".
 	retryStep     = "$retry"
 	attemptPrefix = "$attempt:"
@@ -48,18 +53,32 @@ func IsInternal(name string) bool {
 		return false
 	}
 	has := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
-	hasPrefix := has(VersionPrefix) || has("$schema:") || has(attemptPrefix) || has(retryStep+"#")
+	hasPrefix := has(VersionPrefix) || has("$schema:") || has(attemptPrefix) || has(markPrefix)
 	return hasPrefix || name == retryStep || name == OutcomeStep
 }
+
+// workName is the step's name, or that of the step whose failed attempt it is.
+func (s Step) workName() string { return cmp.Or(s.AttemptOf, s.Name) }
 
 // isSettled is false for the zero value, and for the losers of a race.
 func (s Step) isSettled() bool {
 	return s.State != "" && s.State != "pending" && s.State != "withdrawn" && s.State != "reopened"
 }
 
+// AnswerName names the step that answers the request which a wait has taken.
+func AnswerName(wait string) string {
+	name := "$answer:" + wait
+	if len(name) > maxNameBytes {
+		return stem(name) + ":" + Digest([]byte(wait))
+	}
+	return name
+}
+
+const maxNameBytes = 255
+
 // CheckName takes the name of a step or signal.
 func CheckName(name string) error {
-	if name == "" || len(name) > 255 || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
+	if name == "" || len(name) > maxNameBytes || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
 		return refuse(BadName, "a name must have 1 to 255 bytes of UTF-8 without control characters; got %.80q", name)
 	}
 	return nil
@@ -94,6 +113,7 @@ func (c *Core) AskStep(name string) (isRecorded bool, err error) {
 	if err := c.checkKind(name, "value"); err != nil {
 		return false, err
 	}
+	c.journal.hasVersion = c.journal.hasVersion || strings.HasPrefix(name, VersionPrefix)
 	return c.journal.take(name, "value", "")
 }
 
@@ -119,9 +139,7 @@ func (c *Core) advance(b *Branch, name string) {
 func (c *Core) RunStep(b *Branch, name string, now time.Time) Branch {
 	b.passStep(name)
 	c.open[name] = openStep{b, now}
-	if !IsInternal(name) {
-		c.warnOfNewerCode()
-	}
+	c.noteNewWork(name)
 	return Branch{isInStep: true, passed: *c.positionOf(b)}
 }
 

@@ -2,7 +2,6 @@ package replay_test
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -44,6 +43,9 @@ type virtualRun struct {
 	recorded map[string]replay.Step
 	order    int
 	noted    []string
+	// inside has the branch of each open step's function.
+	inside     map[string]*replay.Branch
+	showsMarks bool
 }
 
 type blockedWait struct {
@@ -59,6 +61,7 @@ func newVirtualRun(claim replay.Claim, events []event) *virtualRun {
 	for _, step := range claim.Steps {
 		r.recorded[step.Name] = step
 	}
+	r.inside = map[string]*replay.Branch{}
 	r.current = &r.handler
 	r.core.LastSeen = r.now
 	for _, e := range events {
@@ -105,8 +108,15 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 		r.current = &r.branches[slices.Index(r.names, name)]
 	case "goroutine":
 		r.core.Goroutine = func() string { return name }
+	case "show":
+		r.showsMarks = true
+	case "return":
+		if err := r.core.CheckResult(); err != nil {
+			return nil, err
+		}
+		r.note("consume")
 	case "step":
-		return nil, r.step(name, func() { r.note("run", name) })
+		return nil, r.step(cmp.Or(r.inside[e.options["inside"]], r.current), name, func() { r.note("run", name) })
 	case "returned":
 		r.finish(name, "value", e.value())
 	case "raised":
@@ -125,7 +135,7 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 			r.replay(step, "", step)
 			break
 		}
-		return nil, r.step(name, func() {
+		return nil, r.step(cmp.Or(r.inside[e.options["inside"]], r.current), name, func() {
 			step := r.finish(name, "value", []byte(strconv.FormatBool(isNew)))
 			r.replay(step, "", step)
 		})
@@ -139,6 +149,9 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 	case "first":
 		return r.core.Begin(r.core.AskRace(r.current, name, membersOf("", e.words[1:])))
 	case "continue":
+		if err := r.core.CheckPath(); err != nil {
+			return nil, err
+		}
 		r.note("continue", namesOf(r.core.Unread()))
 	case "busy":
 		r.resume()
@@ -171,58 +184,16 @@ func (r *virtualRun) tell(e event) (*replay.Wait, error) {
 	return nil, nil
 }
 
-func namesOf(steps []replay.Step) (names string) {
-	for _, step := range steps {
-		names += " " + step.Name
-	}
-	return names
-}
-
-// record reads the steps from their JSON, as the cluster would.
-func (r *virtualRun) record(steps ...replay.NewStep) {
-	for _, each := range steps {
-		var step replay.Step
-		if err := json.Unmarshal(each.Body, &step); err != nil {
-			panic(err)
-		}
-		r.recorded[step.Name] = step
-		r.note("record", step.Name, step.Kind, valuesOf(step))
-	}
-}
-
-func valuesOf(steps ...replay.Step) string {
-	var values []string
-	for _, step := range steps {
-		if step.Value != nil {
-			values = append(values, string(step.Value))
-		}
-	}
-	if values == nil {
-		return ""
-	}
-	return "value=" + strings.Join(values, ",")
-}
-
-func (r *virtualRun) replay(cause replay.Step, index string, steps ...replay.Step) {
-	switch failure := cause.Failure(); failure {
-	case "":
-		r.note("replay", namesOf(steps), index, valuesOf(steps...))
-	case replay.Unstored:
-		r.note("refuse unstored")
-	default:
-		r.note("replay", namesOf(steps), "error="+string(failure))
-	}
-}
-
-func (r *virtualRun) step(name string, function func()) error {
+func (r *virtualRun) step(b *replay.Branch, name string, function func()) error {
 	isRecorded, err := r.core.AskStep(name)
 	if isRecorded {
-		step := r.core.ReplayStep(r.current, name, false)
+		step := r.core.ReplayStep(b, name, b != r.current)
 		r.replay(step, "", step)
 	} else if err == nil {
-		b := r.current
 		return r.admit([]string{name}, func() error { return r.core.CheckNewStep(b, name) }, func() error {
-			r.core.RunStep(b, name, r.now)
+			inner := r.core.RunStep(b, name, r.now)
+			r.inside[name] = &inner
+			r.record(r.core.MarksBeforeStep(name)...)
 			function()
 			return nil
 		})
@@ -255,13 +226,16 @@ func (r *virtualRun) resume() (refusal error) {
 func (r *virtualRun) finish(name, kind string, value []byte) replay.Step {
 	defer r.core.EndStep(name, r.now)
 	result := replay.Result(name, kind, value)
+	if kind == "error" {
+		r.record(r.core.MarksBeforeError(name)...)
+	}
 	r.record(result)
 	return r.core.Recorded(result, value)
 }
 
 func (r *virtualRun) await(w *replay.Wait, e event) error {
 	if r.core.HasSignalFor(w) {
-		r.record(w.Unrecorded...)
+		r.record(append(r.core.MarksBeforeWaits(w), w.Unrecorded...)...)
 		r.core.Receive(w, r.now)
 	}
 	if r.core.Block(w, r.now) {
@@ -315,7 +289,7 @@ func (r *virtualRun) suspend() {
 		return
 	}
 	s := r.core.Suspend(r.awaited)
-	r.record(s.Steps...)
+	r.record(append(s.Marks, s.Steps...)...)
 	var condition string
 	if len(s.Awaited) > 1 {
 		condition = map[bool]string{true: "all", false: "any"}[s.NeedsAll]

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -16,9 +17,8 @@ var Mark = Result(UnrecordedStep, "value", []byte("true"))
 // CheckNewStep takes a step whose function is about to run. The steps that cause a refusal may be other branches', so the
 // caller should give those time to ask for them.
 func (c *Core) CheckNewStep(b *Branch, name string) error {
-	j := c.journal
 	// If the job has a record of its failure, the steps ahead are from inside it.
-	if _, isReopened := j.reopened[name]; isReopened || len(j.attempts[name]) > 0 || b.isInStep || IsInternal(name) {
+	if !c.journal.isNew(name) {
 		return nil
 	}
 	return c.checkNew(b, name)
@@ -33,8 +33,8 @@ func (c *Core) CheckNewWait(w *Wait) error {
 }
 
 func (c *Core) checkNew(b *Branch, name string) error {
-	if !c.claim.HasUnrecordedErrors {
-		return nil
+	if err := cmp.Or(c.CheckPath(), c.journal.checkOldPaths(name)); err != nil || !c.claim.HasUnrecordedErrors || b.isInStep {
+		return err
 	}
 	j := c.journal
 	passed := *c.positionOf(b)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 )
 
 // IsSureOfVersion is false while the steps that seem to lie ahead of the branch may be other branches'. The caller should
@@ -17,7 +16,11 @@ func (c *Core) IsSureOfVersion(b *Branch, name string) bool {
 // a function that returns isNew.
 func (c *Core) Version(b *Branch, name string) (step Step, isKnown, isNew bool) {
 	step, isKnown = c.journal.steps[name]
-	return step, isKnown && c.journal.used[name], !c.journal.hasStepsAhead(*c.positionOf(b))
+	isNew = !c.journal.hasStepsAhead(*c.positionOf(b))
+	if string(step.Value) == "false" || (!isKnown && !isNew) {
+		c.journal.noteFalse(name)
+	}
+	return step, isKnown && c.journal.used[name], isNew
 }
 
 // hasStepsAhead reports whether the job has work that this run has not asked for, and that may lie ahead of the branch.
@@ -50,24 +53,6 @@ func (j *journal) hasStepsAhead(passed position) bool {
 		isResult := step.Kind == "value" && step.State != "reopened"
 		wasInside := (isResult || isAttempt) && 0 < place && place < lastResult && passed.follows(step, place)
 		wasPause := step.Kind == "sleep" && place < results[step.Digest]
-		return !j.used[name] && (isAttempt || !IsInternal(name)) && !wasInside && !wasPause
+		return !j.used[name] && (isAttempt || !IsInternal(name)) && !wasInside && !wasPause && !j.isInner(step)
 	})
-}
-
-// warnOfNewerCode is called before new work. Only the first call looks.
-func (c *Core) warnOfNewerCode() {
-	j := c.journal
-	steps := c.claim.Steps
-	if c.hasNewWork {
-		return
-	}
-	c.hasNewWork = true
-	isPassed := false
-	for i, step := range slices.Backward(steps) {
-		name, isVersion := strings.CutPrefix(step.Name, VersionPrefix)
-		if isVersion && string(step.Value) == "true" && !j.used[step.Name] && (isPassed || i == len(steps)-1) {
-			c.warn("older_code", "version", name)
-		}
-		isPassed = isPassed || j.used[step.Name]
-	}
 }

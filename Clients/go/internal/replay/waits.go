@@ -21,7 +21,11 @@ type Wait struct {
 	// request is nil for a call or a backoff.
 	request *Request
 	// members is what a race has asked for, which may differ from its recorded steps.
-	members   []NewStep
+	members []NewStep
+	// matched has the member for the place of each recorded child, unless the job has passed the race.
+	matched map[int]int
+	// children counts those among its steps.
+	children  int
 	isSettled bool
 	// order is the wait's rank among the settled steps, or 0 if it needn't keep one.
 	order        int
@@ -111,7 +115,7 @@ func (c *Core) Begin(r *Request) (*Wait, error) {
 
 func (c *Core) begun(w *Wait, err error) (*Wait, error) {
 	if err == nil && len(w.Unrecorded) > 0 {
-		c.warnOfNewerCode()
+		c.noteNewWork(w.Unrecorded[0].Name)
 		handled := c.Handled()
 		for i := range w.Unrecorded {
 			w.Unrecorded[i].Handled = handled
@@ -124,6 +128,9 @@ func (c *Core) begun(w *Wait, err error) (*Wait, error) {
 func (c *Core) add(w *Wait, step NewStep) error {
 	isRecorded, err := c.journal.take(step.Name, step.Kind, step.Signal+step.Board)
 	w.Names = append(w.Names, step.Name)
+	if step.Kind == "child" {
+		w.children++
+	}
 	if isRecorded || err != nil {
 		return err
 	}
@@ -175,7 +182,10 @@ func (c *Core) Receive(w *Wait, now time.Time) {
 	for _, step := range w.Unrecorded {
 		c.journal.note(step.recorded("withdrawn", nil, now))
 	}
-	c.journal.note(w.Unrecorded[winner].recorded("done", c.journal.takeSignal(signal), now))
+	taken := c.journal.takeSignal(signal)
+	step := w.Unrecorded[winner].recorded("done", taken.Value, now)
+	step.Request = taken.Request
+	c.journal.note(step)
 }
 
 // Reply is what the handler gets from a settled wait.
@@ -200,10 +210,10 @@ func (c *Core) Take(w *Wait) (reply Reply, err error) {
 	}
 	if w.kind == RaceKind {
 		place := slices.IndexFunc(reply.Steps, Step.isSettled)
-		reply.Steps = reply.Steps[place : place+1]
-		if reply.Index, err = c.indexOfWinner(reply.Steps[0], place, w.members); err != nil {
+		if reply.Index, err = c.indexOfWinner(w, reply.Steps[place], place); err != nil {
 			return reply, err
 		}
+		reply.Steps = reply.Steps[place : place+1]
 	}
 	for _, step := range reply.Steps {
 		if step.Failure() == "" {

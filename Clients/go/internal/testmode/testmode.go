@@ -24,3 +24,20 @@ func SkipsSleeps(ctx context.Context) bool {
 func IsOn(ctx context.Context) bool {
 	return ctx.Value(key{}) != nil
 }
+
+type waitKey struct{}
+
+// WithoutWaits returns a context with which a client doesn't wait for output or an answer. It calls work instead, and then reads
+// what is there.
+func WithoutWaits(ctx context.Context, work func()) context.Context {
+	return context.WithValue(ctx, waitKey{}, work)
+}
+
+// ReplaceWait calls the function from WithoutWaits, and reports whether there is one.
+func ReplaceWait(ctx context.Context) bool {
+	work, has := ctx.Value(waitKey{}).(func())
+	if has {
+		work()
+	}
+	return has
+}

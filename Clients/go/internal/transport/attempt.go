@@ -188,6 +188,9 @@ func (a *attempt) outgoing(ctx context.Context, token string, wait time.Duration
 	if r.keepsRefusals {
 		header["Jobboard-Keep-Refusals"] = []string{"1"}
 	}
+	if r.IsBrief {
+		header["Prefer"] = []string{"return=minimal"}
+	}
 	outgoing.Header = header
 	return outgoing, nil
 }

@@ -68,7 +68,7 @@ func New(settings Settings, credentials *Credentials) *Cluster {
 		surveying: make(chan struct{}, 1), calls: make(chan struct{}, maxCalls),
 	}
 	c.Life, c.end = context.WithCancelCause(context.Background())
-	c.dialer = &dialer{Dialer: net.Dialer{Timeout: c.Timeout}, credentials: credentials}
+	c.dialer = &dialer{Dialer: net.Dialer{Timeout: c.Timeout}, credentials: credentials, life: c.Life}
 	c.transport = &http.Transport{
 		DialContext:         c.dialer.dial,
 		DialTLSContext:      c.dialer.dialTLS,

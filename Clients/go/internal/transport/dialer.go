@@ -21,6 +21,8 @@ const lookupTime = 150 * time.Millisecond
 type dialer struct {
 	net.Dialer
 	credentials *Credentials
+	// life ends when the client is closed.
+	life context.Context
 	// known has the IP address and port of the last connection to each host and port.
 	known sync.Map
 	// silent has the last time at which each IP address and port has owed an answer for too long.
@@ -34,29 +36,54 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	delay, endDelay := context.WithCancel(ctx)
-	fallback := make(chan net.Conn, 1)
+	byName := start(ctx, func() (net.Conn, error) {
+		// It outlasts this call, or a look-up that is always too slow would never show that the name has moved.
+		return d.dialByName(d.life, network, address)
+	})
+	dialKnown := func() (net.Conn, error) { return d.DialContext(ctx, network, known.(string)) }
+	var fallback <-chan dialed
+	for delay := time.After(lookupTime); ; {
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-delay:
+			fallback = start(ctx, dialKnown)
+		case old := <-fallback:
+			if old.err == nil {
+				return old.connection, nil
+			}
+		case named := <-byName:
+			if problem, _ := named.err.(*net.OpError); problem == nil || problem.Addr != nil {
+				// The name has led somewhere, and its old address may be another machine's by now.
+				return named.connection, named.err
+			}
+			if connection, err := dialKnown(); err == nil {
+				return connection, nil
+			}
+			return nil, named.err
+		}
+	}
+}
+
+type dialed struct {
+	connection net.Conn
+	err        error
+}
+
+// start dials in a goroutine, and closes the connection if the context ends before anyone takes it.
+func start(ctx context.Context, dial func() (net.Conn, error)) <-chan dialed {
+	result := make(chan dialed)
 	go func() {
-		Sleep(delay, lookupTime)
-		connection, err := d.DialContext(ctx, network, known.(string))
-		if err == nil {
-			cancel()
+		connection, err := dial()
+		select {
+		case result <- dialed{connection, err}:
+		case <-ctx.Done():
+			if err == nil {
+				connection.Close()
+			}
 		}
-		fallback <- connection
 	}()
-	connection, err := d.dialByName(ctx, network, address)
-	if problem, _ := err.(*net.OpError); problem == nil || problem.Addr != nil {
-		// The name has led somewhere, and its old address may be another machine's by now.
-		cancel()
-	}
-	endDelay()
-	if other := <-fallback; other != nil {
-		if err != nil {
-			return other, nil
-		}
-		other.Close()
-	}
-	return connection, err
+	return result
 }
 
 func (d *dialer) dialByName(ctx context.Context, network, address string) (net.Conn, error) {

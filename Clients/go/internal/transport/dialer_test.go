@@ -7,14 +7,15 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/expect"
 )
 
-// twoAddresses answers every question for IPv4 addresses with 127.0.0.1 and 127.0.0.2.
-func twoAddresses() *net.Resolver {
+// resolver answers every question for IPv4 addresses after a delay, with 127.0.0.N for each N of hosts.
+func resolver(delay time.Duration, hosts ...byte) *net.Resolver {
 	serve := func(connection net.Conn) {
 		defer connection.Close()
 		buffer := make([]byte, 512)
@@ -25,11 +26,12 @@ func twoAddresses() *net.Resolver {
 		end := 14 + bytes.IndexByte(buffer[14:], 0) + 5
 		answer := buffer[:end]
 		copy(answer[4:], []byte{0x81, 0x80, 0, 1, 0, 0, 0, 0, 0, 0})
-		for last := byte(1); last <= 2 && buffer[end-3] == 1; last++ {
+		for i := 0; i < len(hosts) && buffer[end-3] == 1; i++ {
 			answer[9]++
-			answer = append(answer, 0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 127, 0, 0, last)
+			answer = append(answer, 0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 127, 0, 0, hosts[i])
 		}
 		answer[1] = byte(len(answer) - 2)
+		time.Sleep(delay)
 		connection.Write(answer)
 	}
 	return &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
@@ -40,8 +42,9 @@ func twoAddresses() *net.Resolver {
 }
 
 func TestAHostsOtherAddressIsTriedWhileItsFirstNodeIsFrozen(t *testing.T) {
-	for _, scheme := range []string{"http", "https"} {
-		t.Run(scheme, func(t *testing.T) {
+	for _, title := range []string{"http", "https", "http after a move that slow look-ups show"} {
+		t.Run(title, func(t *testing.T) {
+			scheme, _, hasMoved := strings.Cut(title, " ")
 			t.Parallel()
 			live := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				w.WriteHeader(http.StatusNoContent)
@@ -64,11 +67,15 @@ func TestAHostsOtherAddressIsTriedWhileItsFirstNodeIsFrozen(t *testing.T) {
 			} else {
 				live.Start()
 			}
-			// The test server's certificate is for this name. Only twoAddresses is asked about it.
+			// The test server's certificate is for this name. Only our resolver is asked about it.
 			address := scheme + "://example.com:" + port
 			c := New(Settings{URLs: []string{address}, Timeout: time.Minute, Log: expect.Quiet}, credentials)
 			defer c.Close()
-			c.dialer.Resolver = twoAddresses()
+			c.dialer.Resolver = resolver(0, 1, 2)
+			if hasMoved {
+				c.dialer.Resolver = resolver(400*time.Millisecond, 2)
+				c.dialer.known.Store("example.com:"+port, frozen.Addr().String())
+			}
 			expect.Equal(t, c.Call(context.Background(), &Request{Method: http.MethodGet, Path: "/"}), nil)
 		})
 	}

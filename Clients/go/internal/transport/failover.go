@@ -31,6 +31,12 @@ type Request struct {
 	isOptional, isSurvey bool
 	// MayLackRoute is set if the nodes of an older cluster don't have the route.
 	MayLackRoute bool
+	// NeedsFormat7 is MayLackRoute for that format.
+	NeedsFormat7 bool
+	// IsRateLimited is set if `overloaded` is about its job and not the node, so that the caller should wait and repeat it.
+	IsRateLimited bool
+	// IsBrief asks for a list without the jobs' details and results.
+	IsBrief bool
 	// stopsIfOverloaded is set if the caller knows better than to repeat it.
 	stopsIfOverloaded bool
 	// WasRepeated is set once an attempt may have had an effect without an answer.
@@ -134,7 +140,7 @@ func (c *Cluster) tryNodes(ctx context.Context, r *Request) *wire.Error {
 		if ctx.Err() != nil {
 			break
 		}
-		if r.isOptional || (r.stopsIfOverloaded && err.Has(wire.Overloaded) && !r.WasRepeated) {
+		if r.isOptional || (err.Has(wire.Overloaded) && (r.IsRateLimited || (r.stopsIfOverloaded && !r.WasRepeated))) {
 			return err
 		}
 		c.Log.Debug("a request has failed", "url", to.url, "error", err.Public())
@@ -195,6 +201,9 @@ func (c *Cluster) accept(ctx context.Context, a *attempt) *wire.Error {
 		if strings.Count(to.url, "/") > 2 {
 			err.Message = "is the path in " + to.url + " wrong? Otherwise, " + err.Message
 		}
+	}
+	if r.NeedsFormat7 {
+		err = err.NeedsFormat7()
 	}
 	return err.Explained()
 }

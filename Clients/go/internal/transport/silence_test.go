@@ -8,23 +8,7 @@ import (
 	"time"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/expect"
-	"jobboard.example/jobboard.git/Clients/go/internal/pace"
 )
-
-func TestCopiesWaitForLongerWhileTheClusterIsSlowButNotAfterOneElection(t *testing.T) {
-	var p pace.Pace
-	at := func(seconds time.Duration) time.Time { return time.Unix(1e9, 0).Add(seconds * time.Second) }
-	for range 8 {
-		p.Sample(at(0), at(1))
-	}
-	expect.Equal(t, p.Threshold(at(1)), pace.ShortestSilence)
-	p.Sample(at(1), at(2))
-	p.Sample(at(2), at(3))
-	expect.Equal(t, p.Threshold(at(3)), 2*time.Second)
-	expect.Equal(t, p.Threshold(at(100)), pace.ShortestSilence)
-	pauses := []time.Duration{pauseAfter(2, 4), pauseAfter(4, 4), pauseAfter(5, 4), pauseAfter(6, 4)}
-	expect.Equal(t, pauses, []time.Duration{3, 3, 6, 12})
-}
 
 func TestAnAttemptLastsWhileItsBytesFlowButNotIfTheyTrickle(t *testing.T) {
 	began := time.Now()
@@ -73,7 +57,9 @@ func TestAHostIsReachedAtItsLastAddressWhileItsLookUpHangsOrFails(t *testing.T) 
 	}
 	defer listener.Close()
 	for _, hangs := range []bool{true, false} {
-		d := &dialer{}
+		life, end := context.WithCancel(context.Background())
+		defer end()
+		d := &dialer{life: life}
 		d.Resolver = &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			if hangs {
 				<-ctx.Done()

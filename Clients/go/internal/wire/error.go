@@ -76,6 +76,16 @@ func TooOld() *Error {
 	return NewError(Unsupported, text)
 }
 
+// NeedsFormat7 returns Unsupported if a gateway lacks the route or a key for output or requests, and otherwise the same error.
+func (e *Error) NeedsFormat7() *Error {
+	lacksKey := e.Has(InvalidArgument) && e.Key == "request" && strings.Contains(e.Message, "unknown key")
+	if lacksKey || (e.Has(NotFound) && strings.HasPrefix(e.Message, "no such route")) {
+		const text = "this cluster is older than format 7; upgrade its nodes to 0.7.0 and run 'jobboard upgrade finalize'"
+		return NewError(Unsupported, text).After(e.MayHaveActed())
+	}
+	return e
+}
+
 // DefaultLimitKey says that a job's limit of failures is the default, which counts from the job's last new step.
 const DefaultLimitKey = "max_failures_is_default"
 

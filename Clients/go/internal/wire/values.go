@@ -10,6 +10,12 @@ import (
 // MaxValueBytes limits the JSON of a job's details, a result or a step's value.
 const MaxValueBytes = 1 << 20
 
+// MaxMessageBytes limits the JSON of an emitted value or an answer.
+const MaxMessageBytes = 64 << 10
+
+// MaxDepth limits the levels of arrays and objects in a value.
+const MaxDepth = 128
+
 // LongestDuration limits a delay or any other duration of a job: a century.
 const LongestDuration = 3_155_760_000 * time.Second
 

@@ -21,9 +21,9 @@ type Job struct {
 	Board, UUID, Name string
 	Fence             int64
 	MaxRun            time.Duration
-	// CountedFailures count towards MaxFailures, and Signals is the size of the job's inbox.
-	MaxFailures, CountedFailures, Signals int
-	IsInGroup                             bool
+	// CountedFailures count towards MaxFailures.
+	MaxFailures, CountedFailures int
+	IsInGroup                    bool
 	// NeedsMark is set if the job has unrecorded errors, and lacks the step that says so.
 	NeedsMark bool
 	// IsAtMostOnce is set if the job has no next attempt that could submit a stored outcome.
@@ -55,6 +55,8 @@ type Work struct {
 	MayHaveHookAbove bool
 	// isStuck is set if it was reported although its handler has not returned.
 	isStuck bool
+	// isLeft is set if it has then also given up its slot.
+	isLeft bool
 }
 
 type actionKind string

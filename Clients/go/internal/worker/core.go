@@ -46,6 +46,8 @@ type Core struct {
 	// Running includes the stuck runs, which stuck counts.
 	Running map[jobKey]*Work
 	stuck   int
+	// left counts the runs that are stuck in an overdue step, and have no slot.
+	left int
 	// reserved counts the slots of the requests in flight.
 	reserved     int
 	lacksSession bool
@@ -81,14 +83,25 @@ func (c *Core) Tick(now time.Time) []Action {
 		case w.Cause == nil && isGraceOver:
 			c.tell(w, ErrWorkerStopped, Abandon(w.Job, BoardsDelay, false), now)
 		case w.Cause != nil && !w.isStuck && now.Sub(w.toldAt) >= limit:
-			w.isStuck = true
-			c.stuck++
+			c.noteStuck(w)
 			c.ask(Action{Kind: DoForget, Work: w, Cause: w.Cause})
 			c.queueEnding(w, w.verdict, now)
 		}
 	}
 	c.retryHeld(now)
 	return c.advance(now)
+}
+
+// noteStuck lets go of a run whose overdue step is on record, since its job must go on even if there is no other worker.
+func (c *Core) noteStuck(w *Work) {
+	w.isStuck = true
+	w.isLeft = w.Cause == ErrOverdue && c.left < c.settings.Concurrency
+	if w.isLeft {
+		c.left++
+		delete(c.Running, w.link())
+	} else {
+		c.stuck++
+	}
 }
 
 // Stop gives running handlers until the deadline.
@@ -110,6 +123,10 @@ func (c *Core) SessionIs(isLive bool) { c.lacksSession = !isLive }
 // Finished takes all runs that have ended by now, so that they share a report.
 func (c *Core) Finished(runs []FinishedRun, now time.Time) []Action {
 	for _, each := range runs {
+		if each.Work.isLeft {
+			c.left--
+			continue
+		}
 		delete(c.Running, each.Work.link())
 		if each.Work.isStuck {
 			c.stuck--

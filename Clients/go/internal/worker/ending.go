@@ -34,9 +34,9 @@ type Ending struct {
 	// Of a consume.
 	result    json.RawMessage
 	followUps []FollowUp
-	// Unread counts the signals in the inbox, and Abandoned names the waits that have taken one in vain.
-	Unread    int
-	Abandoned []string
+	// abandoned names the waits that have taken a signal in vain, and keptSignals counts those that haven't returned it.
+	abandoned   []string
+	keptSignals int
 	// holds counts how often it has had to wait in the worker, since the checkpoint can't take it.
 	holds int
 	// IsStored is set if an earlier attempt has stored it, and isLastTry if it must not wait again.
@@ -49,6 +49,8 @@ type Ending struct {
 	exceedsStep bool
 	// refusal is why it waits.
 	refusal *wire.Error
+	// StoresOutcome is set if it leaves a refused outcome for the next claim.
+	StoresOutcome bool
 	// HoldReason is set for a record that holds its job.
 	HoldReason string
 	// Of an abandon.
@@ -57,6 +59,8 @@ type Ending struct {
 	steps    []replay.NewStep
 	awaited  []string
 	needsAll bool
+	// returnsSignals is set if it comes before a consume, which must not go ahead while it may still succeed.
+	returnsSignals bool
 }
 
 // About begins an operation on a claim.
@@ -74,7 +78,7 @@ type FollowUp struct {
 // Consume completes a job.
 func Consume(job *Job, result json.RawMessage, followUps []FollowUp) *Ending {
 	body := withOutcome(About(job, "consume"), result, followUps)
-	return &Ending{Job: job, Action: "consume", Body: body, result: result, followUps: followUps, Unread: job.Signals}
+	return &Ending{Job: job, Action: "consume", Body: body, result: result, followUps: followUps}
 }
 
 func withOutcome(body jsontext.Object, result json.RawMessage, followUps []FollowUp) []byte {
@@ -147,9 +151,9 @@ func FailureText(text string) string {
 }
 
 // Suspend records the steps, and ends the claim until all or any of the awaited ones are settled.
-func Suspend(job *Job, steps []replay.NewStep, awaited []string, needsAll bool) *Ending {
-	batches := replay.Batches(steps)
-	e := recording(job, batches[len(batches)-1], awaited, needsAll)
+func Suspend(job *Job, s replay.Suspension) *Ending {
+	batches := replay.Batches(s.Marks, s.Steps)
+	e := recording(job, batches[len(batches)-1], s.Awaited, s.NeedsAll)
 	for _, batch := range slices.Backward(batches[:len(batches)-1]) {
 		earlier := recording(job, batch, nil, true)
 		earlier.Then = e
@@ -170,7 +174,7 @@ func recording(job *Job, steps []replay.NewStep, awaited []string, needsAll bool
 	return &Ending{Job: job, Action: "record", Body: body.End(), steps: steps, awaited: awaited, needsAll: needsAll}
 }
 
-// Children returns how many of its steps are children. Except in a race, they come first.
+// Children returns how many of its steps are children. Except in a race, they follow each other.
 func (e *Ending) Children() (count int) {
 	for _, step := range e.steps {
 		if step.Board != "" {
@@ -207,21 +211,41 @@ func WithSteps(body jsontext.Object, job *Job, steps []replay.NewStep) jsontext.
 	return body.Flag("first", race != "").Array("steps", items)
 }
 
-// WarnOfSignals is for a consume that has succeeded. lost is the cluster's count, which includes signals that came late.
+// Returning puts a record before a consume, by which these waits end and return their signals to the inbox.
+// A cluster before format 7 refuses that.
+func (e *Ending) Returning(unread []replay.Step) *Ending {
+	if len(unread) == 0 {
+		return e
+	}
+	var names []string
+	for _, step := range unread {
+		if names = append(names, step.Name); step.State == "done" {
+			e.abandoned = append(e.abandoned, step.Name)
+		}
+	}
+	refused := *e
+	refused.keptSignals = len(e.abandoned)
+	for part := range slices.Chunk(names, replay.MaxStepsAtOnce) {
+		body := About(e.Job, "record").Strings("unread", part).End()
+		e = &Ending{Job: e.Job, Action: "record", Body: body, Then: e, Otherwise: &refused, returnsSignals: true}
+	}
+	return e
+}
+
+// WarnOfSignals is for a consume that has succeeded. lost is the cluster's count, without the signals that go to a successor.
 func (e *Ending) WarnOfSignals(lost int, log *slog.Logger) {
-	unread := max(lost, e.Unread)
-	if unread == 0 && len(e.Abandoned) == 0 {
+	if lost+e.keptSignals == 0 {
 		return
 	}
 	text := "a job is complete, but some of its signals were not received"
-	if unread > 0 {
+	if lost > 0 {
 		text += "; a loop keeps its signals with ContinueWith"
 	}
-	if len(e.Abandoned) > 0 {
+	if len(e.abandoned) > 0 {
 		text += "; a wait that was abandoned has taken one, which the losers of First don't"
-		log = log.With("steps", e.Abandoned)
+		log = log.With("steps", e.abandoned)
 	}
-	log.Warn(text, "task", e.Job.Name, "job", e.Job.UUID, "signals", unread+len(e.Abandoned))
+	log.Warn(text, "task", e.Job.Name, "job", e.Job.UUID, "signals", lost+e.keptSignals)
 }
 
 // Continuing takes the waits whose signals go back to the inbox.

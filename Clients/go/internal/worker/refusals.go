@@ -12,18 +12,19 @@ import (
 
 // halved has half of its children. The job wakes when the last of those ends, and can then call the others.
 func (e *Ending) halved() *Ending {
-	all := e.Children()
+	first := slices.IndexFunc(e.steps, func(step replay.NewStep) bool { return step.Board != "" })
+	half, all := first+e.Children()/2, first+e.Children()
 	dropped := map[string]bool{}
-	for _, step := range e.steps[all/2 : all] {
+	for _, step := range e.steps[half:all] {
 		dropped[step.Name] = true
 	}
-	awaited := []string{e.steps[all/2-1].Name}
+	awaited := []string{e.steps[half-1].Name}
 	for _, name := range e.awaited {
 		if !e.needsAll && !dropped[name] && name != awaited[0] && len(awaited) < replay.MaxStepsAtOnce {
 			awaited = append(awaited, name)
 		}
 	}
-	return recording(e.Job, slices.Concat(e.steps[:all/2], e.steps[all:]), awaited, false)
+	return recording(e.Job, slices.Concat(e.steps[:half], e.steps[all:]), awaited, false)
 }
 
 func (e *Ending) isPostponedBy(err *wire.Error) bool {
@@ -62,7 +63,7 @@ func (e *Ending) Next(err *wire.Error, log *slog.Logger) *Ending {
 			log.Warn("a job has finished after its claim had ended, and may run again")
 		}
 		return nil
-	case isRefused && e.Otherwise != nil:
+	case isRefused && e.Otherwise != nil && !(e.returnsSignals && e.isPostponedBy(err)):
 		return e.Otherwise
 	case isRefused && e.IsAboutSteps():
 		return e.unsuspended(err, log)
@@ -152,17 +153,19 @@ func (e *Ending) unconsumed(err *wire.Error) *Ending {
 	outcome := withOutcome(nil, e.result, e.followUps)
 	kept := jsontext.Object{}.Raw(wire.StepsKey, []byte("{}")).Raw(wire.OutcomeKey, outcome)
 	save := Saving(e.Job, kept.End())
+	save.StoresOutcome = true
 	save.Then = e.postponed(err, false)
 	save.Otherwise = e.held(err)
 	return save
 }
 
-// intoStep stores an outcome that can't be held any longer. If no step takes it either, the task runs again.
+// intoStep stores an outcome that can't be held any longer. If no step takes it either, another attempt would repeat the work.
 func (e *Ending) intoStep() *Ending {
 	step := replay.Result(replay.OutcomeStep, "value", withOutcome(nil, e.result, e.followUps))
 	record := recording(e.Job, []replay.NewStep{step}, nil, true)
+	record.StoresOutcome = true
 	record.Then = e.postponed(e.refusal, true)
-	record.Otherwise = Fail(e.Job, "the cluster refused the outcome: "+e.refusal.Message, BoardsDelay)
+	record.Otherwise = Trash(e.Job, "the task has run, but its outcome is still refused and can't be stored: "+e.refusal.Message)
 	return record
 }
 

@@ -33,19 +33,19 @@ def has_ended(job: Job) -> bool:
 def wait(cluster: Cluster, board: str, uuid: str, end: float) -> Call[Job]:
     """Returns the job once it has ended, or as it is at `end`."""
     key, path = ((yield WHERE)[0], cluster.nodes, cluster.timeout), f"/v1/boards/{board}/jobs/{uuid}"
-    crowd, waiter = _Crowd.all.get(key) or _Crowd.all.setdefault(key, _Crowd()), Signal()
-    crowd.members.add(waiter)
+    waits, waiter = _SharedWaits.all.get(key) or _SharedWaits.all.setdefault(key, _SharedWaits()), Signal()
+    waits.members.add(waiter)
     try:
-        if len(crowd.members) > MAX_ALONE:
-            return (yield from crowd.wait(cluster, board, uuid, path, waiter, end))
+        if len(waits.members) > MAX_ALONE:
+            return (yield from waits.wait(cluster, board, uuid, path, waiter, end))
         while True:
             job = Job.from_json((yield from calls.send(cluster, Request("GET", path, {}, wait_until=end))))
             if has_ended(job) or time.monotonic() >= end:
                 return job
     finally:
-        crowd.members.discard(waiter)
-        if not crowd.members and _Crowd.all.get(key) is crowd:
-            _Crowd.all.pop(key, None)
+        waits.members.discard(waiter)
+        if not waits.members and _SharedWaits.all.get(key) is waits:
+            _SharedWaits.all.pop(key, None)
 
 
 class _Feed:
@@ -74,8 +74,8 @@ class _Feed:
                 waiter.set()
 
 
-class _Crowd:
-    all: ClassVar[dict[object, _Crowd]] = {}
+class _SharedWaits:
+    all: ClassVar[dict[object, _SharedWaits]] = {}
 
     def __init__(self) -> None:
         self.members: set[Signal] = set()

@@ -13,7 +13,6 @@ from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.jobs import pages
 from jobboard._core.values import Duration
-from jobboard.errors import JobboardError, Unavailable
 from jobboard.models import Board, BulkOperation, BulkPreview, Entity, Event, EventPage, SessionSummary
 
 if TYPE_CHECKING:
@@ -113,13 +112,12 @@ def start_bulk(
     """Starts changing all jobs that match a filter, in the background. `rate` is in jobs per second.
 
     `with_dependants`: "restore" and "retry" also restore the jobs that were trashed because of those.
-    Both restore cancelled jobs too, and log a warning if any match.
+    From format 7 on, both leave cancelled jobs, and those whose outcome is unknown, unless the filter has `failure~cancelled` or
+    `failure~unknown`.
     The operation's `warnings` and `refusals`, which are those of single jobs, are logged too.
     """
     fields = _bulk_fields(action, filter, with_dependants, changes)
     fields |= {"limit": limit, "rate": rate, "reason": reason, "who": default_name()}
-    if fields["action"] in ("restore", "retry"):
-        yield from _warn_of_cancelled(cluster, action, filter)
     operation = BulkOperation.from_json((yield from calls.post_once(cluster, f"{cluster.path}/bulk", fields)))
     _log_notices(operation)
     return operation
@@ -132,21 +130,6 @@ def _log_notices(operation: BulkOperation) -> None:
             calls.log.warning("job %s%s: %s%s", notice.uuid, fate, notice.text, more)
     if operation.partly_checked and (operation.warnings or operation.refusals):
         calls.log.warning("not all jobs of bulk operation %d were checked for warnings; preview_bulk checks all", operation.id)
-
-
-def _warn_of_cancelled(cluster: Cluster, action: BulkAction, filter: str) -> Call[None]:
-    try:
-        found = yield from preview_bulk(cluster, action, f"{filter} failure~cancelled")
-    except Unavailable as error:
-        error.outcome = "not_applied"
-        raise
-    except JobboardError:
-        # The operation reports it, if it has it too.
-        return
-    # The filter also matches failures that merely contain the word.
-    others = sum((job.state, job.last_failure) != ("TRASHED", "cancelled") for job in found.sample)
-    if count := found.matched - found.skipped - others:
-        calls.log.warning("the bulk operation on %r also restores cancelled jobs: up to %d", filter, count)
 
 
 def preview_bulk(

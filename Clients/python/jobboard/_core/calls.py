@@ -19,10 +19,12 @@ from jobboard._core.requests import LASTING, is_of_proxy, read_answer
 from jobboard._core.requests import TRANSIENT as TRANSIENT
 from jobboard._core.requests import Request as Request
 from jobboard._core.running import check_write
+from jobboard._core.visible import make_visible
 from jobboard.errors import CertificateError, Internal, JobboardError, Overloaded, TooLarge, Unauthorized, Unavailable
 
 T = TypeVar("T")
 log = logging.getLogger("jobboard")
+log.addFilter(make_visible)
 
 #: Long waits are made in slices, so that a silent node is noticed and a proxy's read timeout of 5 s is enough.
 WAIT_SLICE = 4.0
@@ -82,7 +84,7 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
     # Any node serves a stale read locally, and a follower notices a silent leader long before a wait is over.
     is_stale_read = request.method == "GET" and request.fields and request.fields.get("fresh") is False
     may_cut_short, is_first = request.is_repeatable and not is_stale_read, True
-    longest_wait = WAIT_SLICE / _EAGER / nodes.haste(time.monotonic()) if request.is_eager else WAIT_SLICE
+    longest_wait = WAIT_SLICE / _EAGER if request.is_eager else WAIT_SLICE
     while True:
         began, request.flowed = time.monotonic(), 0
         rest = 0 if request.wait_until is None else max(request.wait_until - began, 0)
@@ -123,7 +125,7 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
                     nodes.avoid(node, time.monotonic())
             return read_answer(node, request, reply)
         except TRANSIENT as error:
-            if request.is_optional:
+            if request.is_optional or (request.is_paced and isinstance(error, Overloaded)):
                 raise
             # The last attempt may end before the node has heard from its peers.
             if not (isinstance(error, Unavailable) and is_of_archive(errors.get(node))):

@@ -38,6 +38,8 @@ class Claimed(NamedTuple):
     jobs: list[Job]
     #: An attempt without an answer may have claimed others.
     is_in_doubt: bool
+    #: Such an attempt may also be on its way still.
+    was_overtaken: bool = False
 
 
 def ordered(boards: Boards | None) -> list[str]:
@@ -83,7 +85,7 @@ def send_claim_next(cluster: Cluster, fields: Mapping[str, Any], end: float, key
     request = Request("POST", path, fields, key=key, wait_until=end, is_eager=is_fenced, is_repeatable=is_repeatable)
     if found := (yield from calls.send(cluster, request))["jobs"]:
         nodes.claims_to_wait -= 1
-    return Claimed(list(map(Job.from_json, found)), request.was_repeated)
+    return Claimed(list(map(Job.from_json, found)), request.was_repeated, request.was_overtaken)
 
 
 def owner_of(claim: Claim | Job) -> str:

@@ -84,13 +84,14 @@ class Nodes:
         self.has_large_jobs, self.claims_to_wait = False, FIRST_WAITS
         #: Those of the workers that claim through them.
         self.steps_versions: frozenset[int] = frozenset()
-        #: Slow disks delay only writes.
-        self.write_pace, self.read_pace, self.downloads = Pace(), Pace(), Downloads()
+        #: Slow disks delay only writes. The pace of waits is how late their answers come once the wait is over.
+        self.write_pace, self.read_pace, self.wait_pace = Pace(), Pace(), Pace()
+        self.downloads = Downloads()
+        #: The last large request was answered quickly.
+        self.is_link_fast = False
         #: The requests that have copies in flight.
         self.races: PerProcess[set[object]] = PerProcess(set)
         self._sick_until: dict[str, float] = {}
-        #: When a copy last overtook a request to its own address.
-        self.overtaken_at = -math.inf
 
     @property
     def need_survey(self) -> bool:
@@ -114,10 +115,6 @@ class Nodes:
         others = [url for url in self.urls if url not in self.pin.strangers] or [self.current]
         self._detour = min(others, key=lambda url: (*self._doubts(url, wait, now), not self.shortcut.is_follower(url)))
         return self._detour
-
-    def haste(self, now: float) -> int:
-        """By how much to shorten the waits for a silent node. A proxy that has just led to one may do so for any request."""
-        return 2 if now < self.overtaken_at + _SICK_LEAVE else 1
 
     def alternatives(self, url: str, now: float) -> list[str]:
         """Where the copies of a request to this address go, in turn."""

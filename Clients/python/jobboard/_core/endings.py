@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Any
 
-from jobboard._core import calls, exchange, jobs, values
+from jobboard._core import calls, constant_keys, exchange, jobs, values
 from jobboard._core.calls import Call, Pause, Request
 from jobboard._core.claims import credential, owner_of
 from jobboard._core.cluster import Cluster, default_name
@@ -52,7 +52,12 @@ class Ending:
     #: A repetition has found the claim ended, by the first copy or by someone else.
     _is_unconfirmed = False
     #: Of a consume: the signals that the cluster says were in the inbox, and the warning that the run has prepared.
-    _lost_signals, _signal_warning = 0, ""
+    _lost_signals: int | None = None
+    _signal_warning = ""
+    #: Some signals are lost although they were not in the inbox.
+    _has_left_signals = False
+    #: Of a consume: how many values its run has emitted, if some of them are not final.
+    _emitted = 0
 
     def __init__(self, claim: Claim | Job, action: str, fields: Mapping[str, Any], encoded: Mapping[str, bytes | None]) -> None:
         self.who = owner_of(claim)
@@ -104,9 +109,10 @@ class Consume(Ending):
     """For `finish`: completes a claimed job, like `Client.consume`."""
 
     def __init__(self, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> None:
-        follow_ups = [] if post in _NO_JOBS else new_jobs(post, "post")
-        for job in follow_ups:
+        follow_ups: list[NewJob] = []
+        for job in () if post in _NO_JOBS else new_jobs(post, "post"):
             check_follow_up(claim, job)
+            follow_ups.append(constant_keys.follow_up(job, claim, follow_ups))
             self._has_dependencies |= bool(job.fields.get("after"))
             self._has_keys |= bool(job.fields.get("key"))
         encoded = {

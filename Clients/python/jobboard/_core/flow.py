@@ -94,7 +94,7 @@ class ScheduleOptions(Timing, total=False):
     jitter: Duration
 
 
-def _fields(options: Timing) -> dict[str, Any]:
+def schedule_fields(options: Timing) -> dict[str, Any]:
     fields: dict[str, Any] = {**options}
     if fields.get("tz") is not None:
         fields["tz"] = values.zone_name(fields["tz"], "tz")
@@ -174,7 +174,7 @@ def set_schedule(cluster: Cluster, name: str, job: NewJob, **options: Unpack[Sch
 
 def _set(cluster: Cluster, name: str, job: NewJob, options: ScheduleOptions) -> Call[Schedule]:
     path = _path(cluster.using(job._board), name)
-    request = Request("POST", f"{path}/set", _fields(options), {"job": job.encode()}, key=calls.new_key())
+    request = Request("POST", f"{path}/set", schedule_fields(options), {"job": job.encode()}, key=calls.new_key())
     return Schedule.from_json((yield from calls.send(cluster, request)))
 
 
@@ -202,5 +202,5 @@ def delete_schedule(cluster: Cluster, name: str) -> Call[None]:
 
 def schedule_times(cluster: Cluster, count: int = 10, **timing: Unpack[Timing]) -> Call[ScheduleTimes]:
     """The next times of a cron expression or an interval, without setting a schedule."""
-    answer = yield from calls.get(cluster, f"{cluster.path}/schedule-times", count=count, **_fields(timing))
+    answer = yield from calls.get(cluster, f"{cluster.path}/schedule-times", count=count, **schedule_fields(timing))
     return ScheduleTimes.from_json(answer)

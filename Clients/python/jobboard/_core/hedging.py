@@ -13,16 +13,16 @@ from typing import Any
 
 from jobboard._core import history, silence
 from jobboard._core.attempts import Attempt, NoReply, Reply, Signal, Wait
-from jobboard._core.cluster import Cluster
+from jobboard._core.cluster import Cluster, Nodes
 from jobboard._core.flights import TICK, Flight
-from jobboard._core.pace import PROMPT, Pace
+from jobboard._core.pace import Pace
 from jobboard._core.requests import DENIED, NOT_PASSED_ON, TRANSIENT, Request, is_of_proxy, read_answer
 from jobboard.errors import JobboardError
 
 #: Open copies of one request, and requests of one client that have copies.
 MAX_COPIES, MAX_RACES = 3, 32
-#: The pause between the first copies, as a share of the silence before them. Each further one is half as long again.
-_GAP = 2 / 3
+#: The pause between the first attempts, as a share of the silence before them. After this many attempts, it doubles each time.
+_GAP, _PROMPT_ATTEMPTS = 3 / 4, 4
 #: Seconds that the first attempt of a claim gets after a copy's answer. If it has taken a job, it is answered at the same time.
 _GRACE = 0.05
 _LARGE = 256 << 10
@@ -37,7 +37,7 @@ def exchange(cluster: Cluster, request: Request, step: Attempt, now: float) -> G
     nodes, first = cluster.nodes, None
     pace = nodes.write_pace if step.method == "POST" else nodes.read_pace
     # A caller that allows an attempt much time is in no hurry to leave it.
-    step.prompt = max(pace.expected(now), max(PROMPT, step.connect_timeout / 10) / nodes.haste(now))
+    step.prompt = max(pace.threshold(now), nodes.wait_pace.threshold(now) if step.wait else 0, step.connect_timeout / 10)
     step.on_download = nodes.downloads.watch() if request.may_claim else None
     outcome: _Outcome | None = None
     was_repeated = request.was_repeated
@@ -46,10 +46,10 @@ def exchange(cluster: Cluster, request: Request, step: Attempt, now: float) -> G
         if isinstance(first := (yield step), Flight):
             winner = yield from _Race(cluster, request, first).run()
             first, outcome = first.result, (winner.step.node, winner.result or NoReply("timed out", was_sent=True))
-            _learn(pace, winner.step, winner.began, outcome[1])
+            _learn(nodes, pace, winner.step, winner.began, outcome[1])
         else:
             outcome = step.node, first
-            _learn(pace, step, now, first)
+            _learn(nodes, pace, step, now, first)
     finally:
         silence.settle(step.node, step.wait, now, is_answered=isinstance(first, Reply))
         if outcome is not None and outcome[1] is not first:
@@ -63,21 +63,19 @@ def exchange(cluster: Cluster, request: Request, step: Attempt, now: float) -> G
 def hidden_transfer(cluster: Cluster, step: Attempt) -> float:
     """For how many seconds the request may still be on its way, although it seems to have been sent."""
     size = len(step.body or b"")
-    return size / _SLOW_LINK if size >= _LARGE and not cluster.nodes.write_pace.is_link_fast else 0
+    return size / _SLOW_LINK if size >= _LARGE and not cluster.nodes.is_link_fast else 0
 
 
-def _learn(pace: Pace, step: Attempt, began: float, reply: Reply | NoReply) -> None:
+def _learn(nodes: Nodes, pace: Pace, step: Attempt, began: float, reply: Reply | NoReply) -> None:
     """From the attempt that counts. If that is a copy, the silence before it shows a sick node, and not a slow cluster."""
-    taken = (now := time.monotonic()) - began - step.wait
-    if isinstance(reply, NoReply):
-        is_telling = taken >= step.connect_timeout and reply.was_sent
-    else:
-        # A wait that ends early or on time says nothing, and a large transfer only tells of the link.
-        is_telling = reply.status < 300 and (taken > PROMPT / 2 or not step.wait) and len(reply.body) < _LARGE
-    if is_telling and len(step.body or b"") < _LARGE:
-        pace.took(taken, now)
-    elif isinstance(reply, Reply) and reply.status < 300 and (size := len(step.body or b"")) >= _LARGE:
-        pace.is_link_fast = taken < size / (8 * _SLOW_LINK)
+    if isinstance(reply, NoReply) or reply.status >= 300:
+        return
+    now, owed_since = time.monotonic(), began + step.wait
+    if (size := len(step.body or b"")) >= _LARGE:
+        nodes.is_link_fast = now - owed_since < size / (8 * _SLOW_LINK)
+    # A wait that ends early says nothing, and a large answer only tells of the link.
+    elif now >= owed_since and len(reply.body) < _LARGE:
+        (nodes.wait_pace if step.wait else pace).sample(owed_since, now)
 
 
 def _again(cluster: Cluster, request: Request, first: Attempt, node: str) -> Attempt:
@@ -119,23 +117,30 @@ class _Race(Signal):
         was_repeated = request.was_repeated
         try:
             winner = yield from self._find_winner()
-            if winner is not first and request.loses_jobs and first.result is None:
-                self.is_set = False
-                if first.result is None:
-                    yield Wait(self, _GRACE)
+            if winner is not first and request.loses_jobs:
+                yield from self._await_claimed_jobs()
             if first.result is not None and self._is_usable(first):
                 winner = first
             if winner is not first and winner.step.node != first.step.node:
                 self._cluster.nodes.failed(first.step.node, winner.step.node)
-            elif winner is not first:
-                self._cluster.nodes.overtaken_at = time.monotonic()
             return winner
         finally:
             self._races.discard(self)
+            request.was_overtaken |= any(each.was_sent and each.result is None for each in self._flights)
             for flight in self._flights:
                 flight.cancel()
             request.was_repeated = was_repeated or any(_may_have_acted(each) for each in self._flights if each is not winner)
             request.flowed = first.flowed
+
+    def _await_claimed_jobs(self) -> Generator[Wait, Any, None]:
+        """Only the first attempt can bring the jobs that it has claimed, so it is kept for as long as its answer arrives."""
+        first, end = self._first, time.monotonic() + _GRACE
+        while True:
+            self.is_set, now = False, time.monotonic()
+            is_arriving = first.downloaded and not first.is_silent(now)
+            if first.result is not None or (now >= end and not is_arriving):
+                return
+            yield Wait(self, _GRACE)
 
     def _find_winner(self) -> Generator[Attempt | Wait, Any, Flight]:
         """The first attempt, if none gets a usable answer."""
@@ -176,7 +181,7 @@ class _Race(Signal):
         step = _again(self._cluster, request, first, node)
         step.prompt, step.is_fresh = 0, any(each.step.node == node for each in self._flights)
         step.on_download = first.on_download
-        self._next_copy = now + _GAP * self._threshold * 1.5 ** min(max(count + 1 - MAX_COPIES, 0), 20)
+        self._next_copy = now + _GAP * self._threshold * 2 ** min(max(count + 1 - _PROMPT_ATTEMPTS, 0), 10)
         if isinstance(started := (yield step), Flight):
             flight = started
         else:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from contextlib import nullcontext
+from contextlib import AbstractContextManager, nullcontext
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, TypedDict, TypeVar
 from uuid import UUID
@@ -97,10 +97,15 @@ def stored(cluster: Cluster, job: JobRef) -> Call[Job]:
     return Job.from_json((yield from calls.get(cluster, f"{path(cluster, job)}/stored")))
 
 
+def waiting() -> AbstractContextManager[None]:
+    """Tells a task's worker that it waits for another job."""
+    return nullcontext() if (context := running.get()) is None else context._state.waiting()
+
+
 def wait(cluster: Cluster, job: JobRef, timeout: Duration | None = None) -> Call[Job]:
     """Waits until the job is COMPLETE or TRASHED. Returns it in its current state if the timeout passes first."""
     end = calls.deadline(timeout, "timeout")
-    with nullcontext() if (context := running.get()) is None else context._state.waiting():
+    with waiting():
         named = identity(cluster, job)
         return (yield from awaiting.wait(cluster, values.board_name(named["board"]), named["uuid"], end))
 
@@ -177,9 +182,17 @@ def jobs(cluster: Cluster, filter: str | None = None, **query: Unpack[JobQuery])
     yield from follow(lambda cursor: _search(cluster, fields, cursor), "jobs", Job)
 
 
-def _search(cluster: Cluster, fields: dict[str, Any], cursor: str | None) -> Call[Any]:
+def all_stored(cluster: Cluster, filter: str | None = None) -> Stream[Job]:
+    """Like `jobs` with `stored=True`, for all boards, including removed ones. It needs format 7 and an archive."""
+    return follow(lambda cursor: _search(cluster, {"filter": filter or None}, cursor, route="/v1/jobs"), "jobs", Job)
+
+
+def _search(
+    cluster: Cluster, fields: dict[str, Any], cursor: str | None, *, is_brief: bool = False, route: str | None = None
+) -> Call[Any]:
     """For a caller that doesn't see the page, and so what that has skipped."""
-    answer = yield from calls.get(cluster, f"{cluster.path}/jobs", cursor=cursor, **{"limit": 1000} | fields)
+    query = {"cursor": cursor, "limit": 1000} | fields
+    answer = yield from calls.send(cluster, Request("GET", route or f"{cluster.path}/jobs", query, is_brief=is_brief))
     if lost := answer.get("lost_ranges"):
         positions = ", ".join(f"{each['first']} to {each['last']}" for each in lost)
         calls.log.warning("some finished jobs are lost, and can't be searched: positions %s", positions)
@@ -208,13 +221,13 @@ def dependants(cluster: Cluster, job: JobRef) -> Stream[Job]:
 def count(cluster: Cluster, state: str | None = None, *, filter: str | None = None, fresh: bool = True) -> Call[int]:
     """The number of the board's jobs in a state; by default, UNCLAIMED and CLAIMED together.
 
-    With a `filter`, it counts what `jobs` would give, and takes as long.
+    With a `filter`, it counts what `jobs` would give, without downloading details or results.
     """
     if not filter:
         return int((yield from calls.get(cluster, f"{cluster.path}/count", state=values.words(state), fresh=fresh))["count"])
     fields, number, cursor = {"filter": filter, "state": values.words(state), "fresh": fresh}, 0, None
     while True:
-        answer = yield from _search(cluster, fields, cursor)
+        answer = yield from _search(cluster, fields, cursor, is_brief=True)
         number += len(answer["jobs"])
         if (cursor := answer["cursor"]) is None:
             return number

@@ -8,8 +8,9 @@ from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterat
 from typing import Any, ClassVar, Concatenate, Generic, ParamSpec, TypeVar, overload
 
 from jobboard._core import boards as _boards
-from jobboard._core import claims, endings, flow, posts, sessions, workflows
+from jobboard._core import claims, endings, flow, posts, sessions, signals, workflows
 from jobboard._core import jobs as _jobs
+from jobboard._core import output as _output
 from jobboard._core.calls import Call, Stream, T
 from jobboard._core.cluster import Cluster
 from jobboard._core.forking import PerProcess
@@ -147,6 +148,7 @@ class BaseClient:
     jobs = _iterator(_jobs.jobs)
     parents = _iterator(_jobs.parents)
     dependants = _iterator(_jobs.dependants)
+    all_stored = _iterator(_jobs.all_stored)
     count = _method(_jobs.count)
     history = _method(_jobs.history)
     explain = _method(_jobs.explain)
@@ -169,8 +171,19 @@ class BaseClient:
 
     record = _method(workflows.record)
     steps = _iterator(workflows.steps)
-    signal = _method(workflows.signal)
-    signal_by_key = _method(workflows.signal_by_key)
+
+    signal = _method(signals.signal)
+    signal_by_key = _method(signals.signal_by_key)
+    post_with_signal = _method(signals.post_with_signal)
+    ask = _method(signals.ask)
+    ask_by_key = _method(signals.ask_by_key)
+    post_and_ask = _method(signals.post_and_ask)
+    answer = _method(signals.answer)
+
+    emit = _method(_output.emit)
+    output = _method(_output.output)
+    follow = _iterator(_output.follow)
+    logs = _iterator(_output.logs)
 
     status = _method(_boards.status)
     pause = _method(_boards.pause)

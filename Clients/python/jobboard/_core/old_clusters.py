@@ -9,6 +9,8 @@ from jobboard.errors import InvalidArgument, JobboardError, NotFound, Outcome, U
 
 #: The keys whose values the library makes itself, so a node that refuses one doesn't know it.
 _OWN_KEYS = (default_limit.KEY, "at_most_once", "in_order", "on_trash", "unstarted", "strict", "hold", "handled", "unhandled")
+#: The routes that came with format 7.
+_NEW_ROUTE = re.compile(r'/(emit|output|answer|post-with-signal)(\?[^"]*)?"')
 
 
 def too_old(outcome: Outcome = "not_applied") -> Unsupported:
@@ -16,8 +18,15 @@ def too_old(outcome: Outcome = "not_applied") -> Unsupported:
     return Unsupported(text, outcome)
 
 
+def _lacks_format_7(outcome: Outcome) -> Unsupported:
+    text = "this cluster is older than format 7; upgrade its nodes to 0.7.0 and run 'jobboard upgrade finalize'"
+    return Unsupported(text, outcome)
+
+
 def explained(error: JobboardError) -> JobboardError:
-    lacks_key = isinstance(error, InvalidArgument) and str(error.details.get("key")).rpartition(".")[2] in _OWN_KEYS
+    key = str(error.details.get("key")).rpartition(".")[2] if isinstance(error, InvalidArgument) else None
     # Only its words tell a missing route from a missing job. The test clock is an option, and another prefix is a wrong URL.
     lacks_route = isinstance(error, NotFound) and re.match(r'no such route: "/v1/(?!clock)', str(error))
-    return too_old(error.outcome) if lacks_key or lacks_route else error
+    if key == "request" or (lacks_route and _NEW_ROUTE.search(str(error))):
+        return _lacks_format_7(error.outcome)
+    return too_old(error.outcome) if key in _OWN_KEYS or lacks_route else error

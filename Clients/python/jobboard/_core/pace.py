@@ -8,33 +8,32 @@ from collections.abc import Callable
 
 #: Seconds of silence after which a copy is sent while the cluster is quick.
 PROMPT = 0.3
-#: How many answers count, and for how many seconds.
-_SAMPLES, _MEMORY = 8, 30
+#: How many answers count, and for how many seconds they say anything about the next one.
+_SAMPLES, _MEMORY = 5, 60
 
 
 class Pace:
     """The recent answer times of one kind of request. Races between threads cost a sample at most, so it has no lock."""
 
     def __init__(self) -> None:
-        self._times: deque[float] = deque(maxlen=_SAMPLES)
-        #: When the last two slow requests ended that didn't overlap.
-        self._slow_at = self._slow_before = -math.inf
-        #: The last large request was answered quickly.
-        self.is_link_fast = False
+        #: They are judged by their median, which one election doesn't move.
+        self._recent = deque([0.0] * _SAMPLES, maxlen=_SAMPLES)
+        self._sampled_at = -math.inf
 
-    def took(self, seconds: float, now: float) -> None:
-        self._times.append(seconds)
-        if seconds > PROMPT / 2 and now - seconds >= self._slow_at:
-            self._slow_at, self._slow_before = now, self._slow_at
+    def sample(self, owed_since: float, now: float) -> None:
+        """Takes one answer for each round trip, since requests that were held up together show only one delay."""
+        if owed_since < self._sampled_at:
+            return
+        if owed_since - self._sampled_at > _MEMORY:
+            self._recent.extend([0.0] * _SAMPLES)
+        self._recent.append(now - owed_since)
+        self._sampled_at = now
 
-    def expected(self, now: float) -> float:
-        """Within how many seconds an answer should come; 0 if the cluster is quick.
-
-        An election delays the requests of one moment, and that must not make the client slow to leave the silent leader.
-        """
-        if now > self._slow_before + _MEMORY or len(times := sorted(self._times.copy())) < 3:
-            return 0
-        return 1.5 * times[-3]
+    def threshold(self, now: float) -> float:
+        """The seconds of silence after which a node is suspect."""
+        if now - self._sampled_at > _MEMORY:
+            return PROMPT
+        return max(2 * sorted(self._recent.copy())[_SAMPLES // 2], PROMPT)
 
 
 class Downloads:

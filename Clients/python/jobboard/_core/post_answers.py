@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import functools
 from typing import Any
 
 from jobboard._core import values
-from jobboard._core.calls import log
 from jobboard.models import Job
 
 #: True of every job with a brief answer. It has no key and no dependencies, so the cluster ignores the options for those.
@@ -29,10 +27,3 @@ def job(board: str, answer: dict[str, Any], details: bytes | None, item: bytes, 
     if answer.get("details") is None and details is not None and not answer.get("duplicate"):
         answer["details"] = values.decode(details)
     return Job.from_json(answer)
-
-
-@functools.lru_cache(maxsize=1024)
-def warn_of_constant_key(name: str) -> None:
-    """Once for each task."""
-    advice = 'make key a function of the arguments, or if this is intended, set on_conflict="same"'
-    log.warning("a post of %s was merged into a job with other arguments, since the task's key is constant; %s", name, advice)

@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol, TypedDict
 from uuid import UUID, uuid5
 
 from jobboard import _integrations
-from jobboard._core import default_limit, exchange, post_answers, values
+from jobboard._core import constant_keys, default_limit, exchange, post_answers, values
 from jobboard._core.calls import Call, Request, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
-from jobboard._core.omissions import Omission
+from jobboard._core.omissions import Made, Omission
 from jobboard._core.post_arrays import InArray
 from jobboard._core.running import check_post
 from jobboard._core.values import Duration
@@ -46,7 +46,9 @@ class JobOptions(TypedDict, total=False):
     `max_lost_claims`: the job is trashed after this many expired leases or sessions; 0 for no limit. Default: 16.
     `tags`: up to 8 labels, for filters.
     `key`: prevents duplicates, since only one job can hold a key at a time. For a task, it can be a function that gets all of
-      the task's arguments by name, with their defaults, and returns the key, or None or "" for no key.
+      the task's arguments by name, with their defaults, and returns the key, or None or "" for no key. If a task's own key is a
+      constant and `on_conflict` isn't set, a post that meets a job with other arguments raises `Duplicate`, and a child or
+      follow-up that has arguments is refused.
     `key_until`: when the key becomes free. Default: "ended".
     `key_for`: how long after the post the key becomes free; instead of `key_until`.
     `on_conflict`: what the post does if another job holds the key. Default: "same", which returns that job.
@@ -146,8 +148,10 @@ class NewJob:
 
     #: Set for the job of a task that has its own board.
     _board: str | None = None
-    #: That board is from a task's `using`; and its key is the constant one of the task's definition.
+    #: That board is from a task's `using`; and its key is the constant one of a task with parameters and no `on_conflict`.
     _is_diverted = _has_task_key = False
+    #: The members of its details that hold the arguments, unless all do.
+    _argument_members: tuple[str, ...] = ()
     #: Set for the job of any task: its app's board, or "" for the default.
     _home: str | None = None
     #: It gets the span that is current when it is posted.
@@ -159,6 +163,12 @@ class NewJob:
     #: The defaults that its details leave out; and its digest, if it was recorded as a child with some of them.
     _omissions: tuple[Omission, ...] = ()
     _digest: str | None = None
+    #: The library has made the `uuid` among its fields.
+    _has_made_up_uuid = False
+    #: The values in its details that factories have made.
+    _made: tuple[Made, ...] = ()
+    #: Of a Django task: the keywords that its positional arguments could have, by their indexes.
+    _positional_names: Mapping[int, str] = {}
 
     def __init__(self, name: str, details: Any = None, **options: Unpack[JobOptions]) -> None:
         self.fields = {"name": name, **option_fields(options)}
@@ -170,15 +180,19 @@ class NewJob:
             self._has_hook_with_default = hook._has_default_limit
 
     def encode(self, uuid: str | None = None) -> bytes:
+        chosen = None if self._has_made_up_uuid else self.fields.get("uuid")
         if uuid and self._details and "uuid" not in self.fields and _SCALARS.issuperset(map(type, self.fields.values())):
             text = b'{"uuid":"%s",%s,"details":%s}' % (uuid.encode(), _members(*self.fields.items()), self._details)
         else:
             fields, encoded = {"uuid": uuid, **self.fields}, {"details": self._details}
+            fields["uuid"] = None if chosen else fields["uuid"]
             if self._has_hook_with_default and fields.get("on_trash"):
                 encoded["on_trash"] = default_limit.marked(values.encode(fields.pop("on_trash")))
             text = values.encode_object(fields, encoded)
         is_default = self._has_default_limit and self.fields.get("max_failures") == default_limit.MAX_FAILURES
-        return default_limit.marked(text) if is_default else text
+        text = default_limit.marked(text) if is_default else text
+        # The node looks in its archive only for a uuid that is the job's last member.
+        return b'%s,"uuid":%s}' % (text[:-1], values.encode(chosen)) if chosen else text
 
     def _with(self, **attributes: Any) -> NewJob:
         vars(other := copy.copy(self)).update(attributes)
@@ -224,18 +238,28 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     does without one when the cluster has no room for it. A retry after a lost answer then posts a new job if the job that held
     the key has finished meanwhile.
     """
-    jobs = new_jobs(jobs, "post_many")
+    return (yield from traced(cluster, new_jobs(jobs, "post_many"), idempotency_key, _post_compared))
+
+
+def traced(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None, post: constant_keys.Send) -> Call[list[Job]]:
+    """Posts the jobs with `post`, in the current trace."""
     check_post("a post")
     if not (jobs and _integrations.wants_send_spans()):
-        return (yield from _post_by_board(cluster, with_traces(jobs), idempotency_key))
+        return (yield from post(cluster, with_traces(jobs), idempotency_key))
     with _integrations.sending([job.fields["name"] for job in jobs], {job._board or cluster.board for job in jobs}) as span:
         if span is not None:
             trace = {"traceparent": span.traceparent}
             jobs = [job._with(fields=job.fields | trace) if job._has_default_trace else job for job in jobs]
-        posted = yield from _post_by_board(cluster, with_traces(jobs), idempotency_key)
+        posted = yield from post(cluster, with_traces(jobs), idempotency_key)
         if span is not None:
             span.posted(posted)
         return posted
+
+
+def _post_compared(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
+    if any(job._has_task_key for job in jobs):
+        return constant_keys.post(cluster, jobs, idempotency_key, _post_by_board)
+    return _post_by_board(cluster, jobs, idempotency_key)
 
 
 def _post_by_board(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
@@ -262,13 +286,13 @@ def _post_to_each_board(cluster: Cluster, jobs: list[NewJob], idempotency_key: s
 
 def with_traces(jobs: list[NewJob]) -> list[NewJob]:
     """The cluster ignores the trace of a repeated post, but compares it if one post has the same uuid twice."""
-    current, traced = _integrations.traceparent(), []
+    current, found = _integrations.traceparent(), []
     by_uuid: dict[str, str | None] = {}
     for job in jobs:
         trace = job.fields.get("traceparent", current if job._joins_trace else None)
         trace = by_uuid.setdefault(job.fields["uuid"], trace) if "uuid" in job.fields else trace
-        traced.append(job if job.fields.get("traceparent") == trace else job._with(fields=job.fields | {"traceparent": trace}))
-    return traced
+        found.append(job if job.fields.get("traceparent") == trace else job._with(fields=job.fields | {"traceparent": trace}))
+    return found
 
 
 def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
@@ -311,11 +335,8 @@ def _post_related(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | N
     posted = [post_answers.job(cluster.board, *each) for each in zip(answers, details, items, uuids, strict=True)]
     for job, new in zip(posted, jobs, strict=True):
         # A caller that asks for "same", such as an outbox, repeats its posts on purpose.
-        if job.duplicate and new.fields.get("on_conflict") != "same":
-            if job.state == "TRASHED":
-                log.warning("nothing was posted: job %s has this uuid or key, and was cancelled or has failed", job.uuid)
-            elif new._has_task_key and job.key and job.details not in (None, values.decode(new._details or b"null")):
-                post_answers.warn_of_constant_key(new.fields["name"])
+        if job.duplicate and job.state == "TRASHED" and new.fields.get("on_conflict") != "same":
+            log.warning("nothing was posted: job %s has this uuid or key, and was cancelled or has failed", job.uuid)
     return posted
 
 

@@ -64,10 +64,16 @@ class Request:
     is_repeatable: bool = True
     #: The caller can do without it, so it gets only one attempt.
     is_optional: bool = False
+    #: `Overloaded` is about this request alone, and no reason to leave the node. The caller repeats it.
+    is_paced: bool = False
+    #: The jobs of a list need no details or results.
+    is_brief: bool = False
     #: The address to try first, instead of the best one.
     first_node: str | None = None
     #: An attempt may have had an effect without an answer.
     was_repeated: bool = field(default=False, init=False)
+    #: An attempt was given up for another's answer, and may still have an effect.
+    was_overtaken: bool = field(default=False, init=False)
     #: That of the worker whose claims it has.
     steps_version: int = field(default=0, init=False)
     #: For how many seconds the current attempt gets no copy, since a tunnel may still be passing it on.
@@ -108,6 +114,8 @@ class Request:
         elif fields is not None:
             body = values.encode_object(fields, self.encoded)
         headers = {"Accept": "application/json"}
+        if self.is_brief:
+            headers["Prefer"] = "return=minimal"
         if body is not None:
             headers["Content-Type"] = "application/json"
             if self.may_claim:

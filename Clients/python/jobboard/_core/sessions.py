@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 _STALLED = 3
 #: Seconds that a search for strays waits for the answers to other claims.
 _OTHER_CLAIMS = 1
+#: Seconds until the second search after a claim with copies. A node may pass one on after the first, as when an election ends.
+_LATE_COPIES = 0.5
 
 
 def checked_ttl(ttl: Duration) -> float:
@@ -120,12 +122,20 @@ def _claim(state: SessionState, make: Callable[[dict[str, str]], Call[claims.Cla
             found = yield from make({"session": ledger.token})
             return found._replace(jobs=ledger.add(found.jobs))
 
-    ledger, (kept, is_in_doubt) = yield from _with_ledger(state, call)
+    ledger, (kept, is_in_doubt, was_overtaken) = yield from _with_ledger(state, call)
     if is_in_doubt and kept:
         yield Background(_recover(state, ledger))
     elif is_in_doubt:
         yield from _recover(state, ledger)
+    if was_overtaken:
+        yield Background(_recover_later(state, ledger))
     return kept
+
+
+def _recover_later(state: SessionState, ledger: Ledger) -> Call[None]:
+    yield Pause(_LATE_COPIES)
+    if ledger.is_live:
+        yield from _recover(state, ledger)
 
 
 def _recover(state: SessionState, ledger: Ledger) -> Call[None]:

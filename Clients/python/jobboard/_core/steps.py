@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
 from datetime import timedelta
 from decimal import Decimal
 from numbers import Real
 from typing import Any
 
-from jobboard._core import values
+from jobboard._core import constant_keys, values
 from jobboard._core.posts import NewJob, with_traces
 from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
@@ -32,6 +33,16 @@ def checked_name(name: str, what: str = "a step's name") -> str:
     return name
 
 
+@dataclass
+class Answering:
+    """The result of a step that answers a request."""
+
+    request: str
+    #: The answer or the reason, as JSON.
+    text: bytes
+    refuses: bool
+
+
 class NewStep:
     """A step for `Client.record` or `Suspend`. The constructor makes one with a result of up to 1 MiB of JSON."""
 
@@ -46,11 +57,17 @@ class NewStep:
         self._item = b'{"name":%s,"value":%s}' % (values.encode(name), self._value)
 
     @classmethod
-    def _of(cls, name: str, kind: str, fields: dict[str, Any], **encoded: bytes) -> NewStep:
+    def _of(cls, name: str, kind: str | None, fields: dict[str, Any], **encoded: bytes) -> NewStep:
         step = cls.__new__(cls)
         step.name, step._value = checked_name(name), encoded.get("value", b"")
         step._item = values.encode_object({"name": name, "kind": kind, **fields}, encoded)
         return step
+
+    @classmethod
+    def _result(cls, name: str, value: Any) -> NewStep:
+        if not isinstance(value, Answering):
+            return cls(name, value)
+        return cls._of(name, None, {"answers": value.request, "refuses": value.refuses or None}, value=value.text)
 
     @classmethod
     def error(cls, name: str, kind: str, message: str) -> NewStep:
@@ -82,6 +99,7 @@ class NewStep:
         """Posts a job, and is settled when that ends. Trashing the parent cancels it, unless `detach` is set."""
         if not isinstance(job, NewJob):
             raise InvalidArgument(f"the child {name!r} must be a NewJob; for a task, use task.job(...)")
+        constant_keys.refuse_unchecked(job, "child")
         encoded = with_traces([job])[0].encode(values.new_uuid())
         step = cls._of(name, "child", {"detach": bool(detach) or None}, job=encoded)
         step._is_child, step._board = True, job._board if board is None else values.board_name(board)

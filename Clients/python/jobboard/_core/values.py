@@ -32,6 +32,8 @@ FAILURE_BYTES = 16 << 10
 _IGNORABLE = re.compile(r"[\u034f\u115f\u1160\u17b4\u17b5\u180b-\u180f\u3164\ufe00-\ufe0f\uffa0\U000e0100-\U000e01ef]")
 _BOARD = re.compile(r"[A-Za-z0-9._-]{1,128}")
 _UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+#: What the encoder makes of a key that isn't text.
+_CONVERTED_KEY = re.compile(rb'"(?:-?[0-9][0-9.e+-]*|true|false|null)":')
 _decoder = json.JSONDecoder()
 _encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
 
@@ -44,6 +46,24 @@ def encode(value: Any, what: str = "the request", limit: int | None = None) -> b
     if limit is not None and len(text) > limit:
         raise TooLarge(f"{what} must be at most {limit} bytes as JSON, not {len(text)}", details={"limit": limit})
     return text
+
+
+def may_have_changed_keys(text: bytes) -> bool:
+    return _CONVERTED_KEY.search(text) is not None
+
+
+def refuse_changed_keys(value: Any, text: bytes, what: str, advice: str = "") -> None:
+    """JSON turns the key 7 into "7", so the reader's look-up would miss it. `text`: the value as JSON."""
+    parts = [value] if may_have_changed_keys(text) else []
+    for part in parts:
+        if isinstance(part, dict):
+            for key in part:
+                if not isinstance(key, str):
+                    problem = f"a dict in {what} has a key of type {type(key).__name__}, which would arrive as text"
+                    raise InvalidArgument(f"{problem}; use text keys{advice}")
+            parts += part.values()
+        elif isinstance(part, list | tuple):
+            parts += part
 
 
 def encode_object(fields: Mapping[str, Any], encoded: Mapping[str, bytes | None] | None = None) -> bytes:
@@ -177,7 +197,7 @@ def segment(text: str, what: str) -> str:
 
 
 def failure_text(text: str | None) -> str | None:
-    """Makes any text acceptable as a failure. A long one loses its middle, since a traceback ends with the error."""
+    """Makes any text acceptable as a failure. A long one loses its middle, since both ends tell about the error."""
     if text is None:
         return None
     data = str(text).encode(errors="backslashreplace")

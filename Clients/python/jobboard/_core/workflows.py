@@ -1,4 +1,4 @@
-"""Steps, suspension and signals."""
+"""Steps and suspension."""
 
 from __future__ import annotations
 
@@ -11,22 +11,10 @@ from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster
 from jobboard._core.endings import Ending
-from jobboard._core.running import check_post
 from jobboard._core.steps import MAX_AT_ONCE, NewStep, child_board, new_steps
-from jobboard.errors import (
-    Forbidden,
-    InvalidArgument,
-    JobboardError,
-    NotFound,
-    Overloaded,
-    Paused,
-    QuotaExceeded,
-    ReadOnly,
-    Unclaimable,
-)
+from jobboard.errors import Forbidden, JobboardError, NotFound, Overloaded, Paused, QuotaExceeded, ReadOnly, Unclaimable
 from jobboard.models import Claim, Job, Step
 
-_SIGNAL_BYTES = 64 << 10
 #: With this, a worker promises to record its steps' attempts and errors.
 STEPS_VERSION = 3
 
@@ -146,6 +134,12 @@ def record_handled(cluster: Cluster, job: Job, names: list[str]) -> Call[Any]:
         yield from _record(cluster, job, [], wants_job=False, handled=names[first : first + MAX_AT_ONCE])
 
 
+def record_unread(cluster: Cluster, job: Job, names: list[str]) -> Call[None]:
+    """Ends these waits, and puts their signals back into the inbox."""
+    for first in range(0, len(names), MAX_AT_ONCE):
+        yield from _record(cluster, job, [], wants_job=False, unread=names[first : first + MAX_AT_ONCE])
+
+
 def wind_up(
     cluster: Cluster, job: Job | Claim, steps: list[NewStep], *, has_ended: bool = False, result: bytes | None = None
 ) -> Call[Any]:
@@ -179,29 +173,3 @@ def steps_settled_after(cluster: Cluster, job: Job, order: int) -> Call[Any]:
 def steps(cluster: Cluster, job: jobs.JobRef) -> Stream[Step]:
     """A job's steps in order, also once it is complete. Until then, they have its children's results however large."""
     return jobs.follow(lambda cursor: steps_page(cluster, job, cursor), "steps", Step)
-
-
-def _signal(cluster: Cluster, path: str, target: dict[str, str], name: str, value: Any, idempotency_key: str | None) -> Call[Job]:
-    check_post("a signal")
-    encoded = {"value": None if value is None else values.encode(value, "a signal's value", _SIGNAL_BYTES)}
-    key = calls.new_key() if idempotency_key is None else idempotency_key
-    request = Request("POST", f"{path}/signal", {"key": target.get("key"), "name": name}, encoded, key=key)
-    operation = values.encode_object({"action": "signal", **target, "name": name, "return": "job"}, encoded)
-    answer = yield from exchange.send(cluster, request, operation) if idempotency_key is None else calls.send(cluster, request)
-    return Job.from_json(answer.get("job", answer))
-
-
-def signal(cluster: Cluster, job: jobs.JobRef, name: str, value: Any = None, *, idempotency_key: str | None = None) -> Call[Job]:
-    """Sends up to 64 KiB of JSON to the job's oldest pending wait for that name, or else to its next one.
-
-    Raises `Unclaimable` if the job has ended, and `QuotaExceeded` if its inbox is full. A repeated call with the same
-    `idempotency_key` has no effect.
-    """
-    return _signal(cluster, jobs.path(cluster, job), jobs.identity(cluster, job), name, value, idempotency_key)
-
-
-def signal_by_key(cluster: Cluster, key: str, name: str, value: Any = None, *, idempotency_key: str | None = None) -> Call[Job]:
-    """`signal` for the job that holds a key. Raises `NotFound` if none does."""
-    if not isinstance(key, str):
-        raise InvalidArgument(f"a key must be a string; got {key!r}")
-    return _signal(cluster, cluster.path, {"board": cluster.board, "key": key}, name, value, idempotency_key)

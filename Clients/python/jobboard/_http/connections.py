@@ -1,4 +1,8 @@
-"""The blocking client's HTTP/1.1. A library's way of sending and reading costs more than all the rest of a call."""
+"""The blocking client's HTTP/1.1.
+
+It is our own because posts are a sixth faster than with `http.client`, the fastest library (see Benchmarks/python.md). And
+unlike a library's, a request that falls silent can go on in another thread, while its caller sends copies.
+"""
 
 from __future__ import annotations
 

@@ -6,9 +6,9 @@ import itertools
 from collections import defaultdict
 
 from jobboard._replay.history import History, NewWait
+from jobboard._replay.marks import stem
 
-#: How much of a step's name goes into its attempts' names.
-_NAME_BYTES = 200
+ATTEMPT = "$attempt:"
 
 
 class Attempts:
@@ -28,13 +28,16 @@ class Attempts:
         names = self._names.get(name)
         return names[-1] if names and names[-1] in self._history.order.pending else None
 
+    def next_name(self, name: str) -> str:
+        """For the sleep after one more failure."""
+        names = (f"{ATTEMPT}{stem(name)}:{number}" for number in itertools.count(1))
+        return next(each for each in names if each not in self._history.hidden)
+
     def new(self, name: str) -> NewWait:
-        """Keeps room for the sleep after one more failure. `note` follows when the cluster has it."""
-        history = self._history
-        short = name.encode()[:_NAME_BYTES].decode(errors="ignore")
-        free = next(each for number in itertools.count(1) if (each := f"$attempt:{short}:{number}") not in history.hidden)
-        history.room.reserve(free, name)
-        history.hidden.add(free)
+        """Keeps room for that sleep. `note` follows when the cluster has it."""
+        free = self.next_name(name)
+        self._history.room.reserve(free, name)
+        self._history.hidden.add(free)
         return NewWait(free, "sleep", 0, None)
 
     def note(self, name: str, sleep: NewWait) -> None:

@@ -13,6 +13,7 @@ from typing import Any
 from jobboard._core import values
 from jobboard._core.steps import NewStep, checked_name
 from jobboard._replay.final_errors import refusal
+from jobboard._replay.marks import EMITTED, Marks
 from jobboard._replay.order import Order
 from jobboard._replay.room import Room
 from jobboard.errors import InvalidArgument
@@ -24,8 +25,8 @@ ERRORS = "$errors"
 UNSTORED = "$unstored"
 #: The libraries' own steps, which are no progress.
 INTERNAL = re.compile(r"\$(version:|schema:|attempt:|refused outcome|retry#|retry\Z)")
-#: Swift and scripts record such a step before they call a list of children in parts.
-_PARTS = "$retry#parts:"
+#: Before the name of a wait, it names the step that answers its request.
+ANSWER = "$answer:"
 #: Says that a job's earlier runs didn't record their errors. The cluster forgets that at the first hold, attempt or error.
 MARK = "$retry#unrecorded-errors"
 
@@ -44,6 +45,8 @@ class NewWait:
     #: By this machine's clock.
     deadline: float = math.inf
     step: NewStep = field(init=False)
+    #: By digest, for all new children of its call.
+    fingerprints: Mapping[str, str] | None = None
 
 
 def has_steps(job: Job) -> bool:
@@ -75,8 +78,8 @@ def step_name(name: str, what: str = "a step's name") -> str:
         raise refusal(error) from None
 
 
-def _local_step(name: str, kind: str, state: str, value: Any = None, signal: str | None = None) -> Step:
-    return Step.from_json({"name": name, "kind": kind, "state": state, "value": value, "signal": signal})
+def _local_step(name: str, kind: str, state: str, value: Any = None, **more: str | None) -> Step:
+    return Step.from_json({"name": name, "kind": kind, "state": state, "value": value, **more})
 
 
 def copied(value: Any, what: str) -> Any:
@@ -99,6 +102,7 @@ class History:
         self.steps = {step.name: step for step in job.steps if step.state != "reopened"}
         self.order = Order(job.steps)
         self.room = Room(job, len(self.steps))
+        self.marks = Marks(job, self.room)
         #: The signals of the claim that no wait has taken.
         self.inbox = list(job.signals)
         #: The waits whose signals the task has been given.
@@ -110,7 +114,7 @@ class History:
         #: The steps whose errors the task has been given, and that the cluster doesn't know as handled.
         self.raised: dict[str, None] = {}
         #: The sleeps after failed attempts and the marks, which the task never asks for.
-        self.hidden = {step.name for step in job.steps if step.attempt_of or step.name.startswith(_PARTS)}
+        self.hidden = {step.name for step in job.steps if step.attempt_of}.union(self.marks.offsets)
         if self.has_unrecorded_errors:
             self.hidden.add(MARK)
 
@@ -133,15 +137,22 @@ class History:
         return max(((step.started_on, offset, step) for offset, step in steps), default=None)
 
     @functools.cached_property
-    def _offsets(self) -> dict[str, int]:
+    def offsets(self) -> dict[str, int]:
         return {step.name: offset for offset, step in enumerate(self.job.steps)}
+
+    def claimed(self, name: str) -> Step | None:
+        """The step as it came with the claim, also if it is reopened."""
+        return None if (offset := self.offsets.get(name)) is None else self.job.steps[offset]
+
+    def is_accepted(self, step: Step) -> bool:
+        return self.offsets.get(step.name, math.inf) < self.marks.accepted
 
     def is_passed(self, step: Step) -> bool:
         """Whether an earlier run has recorded another step after this one was settled."""
-        if step.ended_on is None or step.name not in self._offsets or self._last_begun is None:
+        if step.ended_on is None or step.name not in self.offsets or self._last_begun is None:
             return False
         began, offset, last = self._last_begun
-        return (began, offset) > (step.ended_on, self._offsets[step.name]) and not (step.race and step.race == last.race)
+        return (began, offset) > (step.ended_on, self.offsets[step.name]) and not (step.race and step.race == last.race)
 
     def find(self, name: str) -> Step | None:
         """The step that a run must not repeat."""
@@ -216,7 +227,8 @@ class History:
             self.inbox = [each for each in self.inbox if each is not signal]
             self.room.take_from_inbox(signal)
             self.doubt_place(wait.name)
-            self._settle(_local_step(wait.name, "signal", "done", signal.value, signal.name), is_race)
+            taken = _local_step(wait.name, "signal", "done", signal.value, signal=signal.name, request=signal.request)
+            self._settle(taken, is_race)
             self.order.pending.discard(wait.name)
             if is_race or not waits:
                 return
@@ -229,6 +241,8 @@ class History:
         if self.is_awaited(step.name):
             self._settle(step, bool(step.race))
             self.room.settle(step)
+        elif step.name.startswith(EMITTED):
+            self.hidden.add(step.name)
         self.order.place(step.name)
 
     def _settle(self, step: Step, is_race: bool) -> None:

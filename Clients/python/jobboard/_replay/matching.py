@@ -1,4 +1,4 @@
-"""Finds the recorded step that belongs to a wait or a child, since a later run may ask in another order.
+"""Finds the recorded step that belongs to a wait, since a later run may ask in another order.
 
 Two threads that both call `sleep("nap")` record "nap" and "nap#2". If the second is faster next time, it must still get "nap#2".
 So a wait is matched by its digest, which names its branch's previous step, or else by its signal or duration.
@@ -10,17 +10,14 @@ import functools
 import itertools
 import re
 from collections import defaultdict, deque
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import NamedTuple, cast
 
-from jobboard._core import digests
-from jobboard._core.posts import NewJob
 from jobboard._replay.branch import Asking, Branch, digest_after
 from jobboard._replay.history import History
 from jobboard._replay.mismatches import Shape, described, has_changed, mismatch, winner_of
-from jobboard._replay.notice import Notice
 from jobboard.errors import InvalidArgument
 from jobboard.models import Step
 
@@ -33,7 +30,7 @@ _AFTER_RENAMING = digest_after("$renamed")
 _NEW_THREAD = digest_after("$thread")
 
 
-class Want(NamedTuple):
+class WaitSpec(NamedTuple):
     """Waits of one name that are equal in this can only be told apart by their branches."""
 
     #: sleep, signal or race.
@@ -47,18 +44,18 @@ class _Recorded:
     number: int
     #: Of a race, the first member.
     step: Step
-    wants: list[Want]
+    specs: list[WaitSpec]
     digest: str | None
 
-    def fits(self, want: Want) -> bool:
-        return want.kind == self.wants[0].kind and (want.kind != "signal" or want == self.wants[0])
+    def fits(self, spec: WaitSpec) -> bool:
+        return spec.kind == self.specs[0].kind and (spec.kind != "signal" or spec == self.specs[0])
 
 
 def member_key(step: Step) -> Hashable:
     return step.kind, step.digest if step.kind == "child" else step.signal
 
 
-def _shape(race: Want) -> Shape:
+def _shape(race: WaitSpec) -> Shape:
     return [(kind, subject if kind == "signal" else None) for kind, subject in cast(Shape, race.key)]
 
 
@@ -69,18 +66,6 @@ def members(steps: Mapping[str, Step], name: str) -> Iterator[Step]:
         yield step
 
 
-def moved_children(race: Sequence[Step], keys: Sequence[Hashable]) -> dict[str, int]:
-    """The new index of each recorded child that the code has in another place. `keys`: the code's `member_key`s."""
-    places = {key: index for index, key in reversed(list(enumerate(keys)))}
-    children = ((index, step.name, member_key(step)) for index, step in enumerate(race) if step.kind == "child")
-    return {name: places[key] for index, name, key in children if key in places and key not in keys[index : index + 1]}
-
-
-def _is_of(job: NewJob, step: Step) -> bool:
-    """Without a digest, only the step's name tells."""
-    return step.digest is None or digests.is_of(job, step.digest)
-
-
 class _Series:
     """The waits NAME, NAME#2 and so on."""
 
@@ -88,37 +73,37 @@ class _Series:
         self.recorded = {each.number: each for each in recorded}
         #: Several share one if a branch waits after each failure of a step.
         self.by_digest: dict[str, list[_Recorded]] = defaultdict(list)
-        self._by_want: dict[Want, deque[_Recorded]] = defaultdict(deque)
+        self._by_spec: dict[WaitSpec, deque[_Recorded]] = defaultdict(deque)
         for each in sorted(recorded, key=lambda each: each.number):
             if each.digest:
                 self.by_digest[each.digest].append(each)
-            for want in each.wants:
-                self._by_want[want].append(each)
+            for spec in each.specs:
+                self._by_spec[spec].append(each)
         self.used: set[int] = set()
         #: The lowest number that is not used.
         self.position = 1
         #: The branch that has last taken a step which might have been another's.
-        self.guessed: dict[Want, Branch] = {}
+        self.guessed: dict[WaitSpec, Branch] = {}
 
-    def alike(self, want: Want) -> list[_Recorded]:
+    def alike(self, spec: WaitSpec) -> list[_Recorded]:
         """The first two recorded waits of this sort that are not used."""
-        found = self._by_want[want]
+        found = self._by_spec[spec]
         while found and found[0].number in self.used:
             found.popleft()
         return list(itertools.islice((each for each in found if each.number not in self.used), 2))
 
-    def next_for(self, want: Want, *, skips_kinds: bool) -> int:
+    def next_for(self, spec: WaitSpec, *, skips_kinds: bool) -> int:
         for number in itertools.count(self.position):
             if number not in self.used:
                 each = self.recorded.get(number)
-                if each is None or each.fits(want) or (each.wants[0].kind != want.kind and not skips_kinds):
+                if each is None or each.fits(spec) or (each.specs[0].kind != spec.kind and not skips_kinds):
                     break
         return number
 
-    def misfit(self, want: Want) -> Step | None:
+    def misfit(self, spec: WaitSpec) -> Step | None:
         """The next recorded wait, if it is of another kind or for another signal."""
         each = self.recorded.get(self.position)
-        return None if each is None or each.fits(want) or each.step.state == "reopened" else each.step
+        return None if each is None or each.fits(spec) or each.step.state == "reopened" else each.step
 
     def use(self, number: int) -> int:
         self.used.add(number)
@@ -128,14 +113,12 @@ class _Series:
 
 
 class Matching:
-    """For one run. It adds its warnings to `notices`."""
+    """For one run."""
 
-    def __init__(self, history: History, notices: list[Notice]) -> None:
+    def __init__(self, history: History) -> None:
         self._history = history
         self._job = history.job
-        self._notices = notices
         self._series: dict[str, _Series] = {}
-        self._has_warned = False
 
     @functools.cached_property
     def steps(self) -> dict[str, Step]:
@@ -150,26 +133,26 @@ class Matching:
             digest = None if step.digest == _NEW_THREAD else step.digest
             if step.race and name.endswith("[0]"):
                 race = list(members(self.steps, name := name[:-3]))
-                wants = [Want("race", tuple(map(member_key, race)))]
+                specs = [WaitSpec("race", tuple(map(member_key, race)))]
                 digest = next((each.digest for each in race if each.kind != "child"), None)
             elif step.race or step.kind not in ("signal", "sleep"):
                 continue
             elif step.kind == "signal" or step.until is None:
-                wants = [Want(step.kind, step.signal)]
+                specs = [WaitSpec(step.kind, step.signal)]
             else:
-                wants = [Want("sleep", (step.until - step.started_on) // _MILLISECOND), Want("sleep", step.until)]
-            found[name].append(_Recorded(1, step, wants, digest))
+                specs = [WaitSpec("sleep", (step.until - step.started_on) // _MILLISECOND), WaitSpec("sleep", step.until)]
+            found[name].append(_Recorded(1, step, specs, digest))
             if match := _NUMBERED.fullmatch(name):
-                found[match[1]].append(_Recorded(int(match[2]), step, wants, digest))
+                found[match[1]].append(_Recorded(int(match[2]), step, specs, digest))
         return found
 
-    def name_of_wait(self, name: str, want: Want, asking: Asking) -> str | None:
+    def name_of_wait(self, name: str, spec: WaitSpec, asking: Asking) -> str | None:
         """None if the step that the wait would get may be another branch's, and the caller can wait to see that."""
         series = self._series_of(name)
         # A name like "order#17" that the task has chosen isn't a repeat of "order".
         if match := _NUMBERED.fullmatch(name):
             self._series_of(match[1]).use(int(match[2]))
-        if (number := self._number(name, series, want, asking)) is None:
+        if (number := self._number(name, series, spec, asking)) is None:
             return None
         return name if series.use(number) == 1 else f"{name}#{number}"
 
@@ -178,25 +161,25 @@ class Matching:
             self._series[name] = _Series(self._recorded.get(name, []))
         return self._series[name]
 
-    def _number(self, name: str, series: _Series, want: Want, asking: Asking) -> int | None:
+    def _number(self, name: str, series: _Series, spec: WaitSpec, asking: Asking) -> int | None:
         branch = asking.branch
         own = series.by_digest.get(branch.digest or "", ()) if series.by_digest else ()
-        if first := next((each for each in own if each.number not in series.used and each.fits(want)), None):
+        if first := next((each for each in own if each.number not in series.used and each.fits(spec)), None):
             return first.number
         # A number without a step is from a wait that an earlier run has left before it was recorded.
         keeps_gap = series.position not in series.recorded and (branch.is_coroutine or not asking.has_company)
-        alike = [] if keeps_gap else series.alike(want)
-        if alike and self._has_other_members(series.recorded.get(series.position), want, asking, alike[0]):
+        alike = [] if keeps_gap else series.alike(spec)
+        if alike and self._has_other_members(series.recorded.get(series.position), spec, asking, alike[0]):
             return series.position
-        if not alike and (other := series.misfit(want)) is not None:
+        if not alike and (other := series.misfit(spec)) is not None:
             if asking.has_company and asking.may_defer:
                 return None
             recorded = described("race", None) if other.race else described(other.kind, other.signal)
-            raise has_changed(other.name, recorded, described(want.kind, str(want.key) if want.kind == "signal" else None))
+            raise has_changed(other.name, recorded, described(spec.kind, str(spec.key) if spec.kind == "signal" else None))
         is_renamed = bool(alike) and alike[0].digest == _AFTER_RENAMING and not asking.has_company
-        if is_renamed and self._is_passed(series.recorded.get(series.position), want):
+        if is_renamed and self._is_passed(series.recorded.get(series.position), spec):
             return series.position
-        number = alike[0].number if alike else series.next_for(want, skips_kinds=asking.has_company)
+        number = alike[0].number if alike else series.next_for(spec, skips_kinds=asking.has_company)
         found = series.recorded.get(number)
         is_foreign = found is not None and found.digest is not None
         # Coroutines get their steps in the recorded order, so they ask in the same order in each run.
@@ -205,7 +188,7 @@ class Matching:
             return None
         if asking.has_company and (is_foreign or not is_ordered):
             overlap = len(alike) == 2 and (alike[0].step.ended_on is None or alike[1].step.started_on < alike[0].step.ended_on)
-            if overlap or series.guessed.get(want, branch) is not branch:
+            if overlap or series.guessed.get(spec, branch) is not branch:
                 problem = f"the wait {name!r} is ambiguous: concurrent branches use it alike, and may get each other's"
                 problem += "; give each branch its own name"
                 if not self._history.has_unrecorded_errors:
@@ -213,53 +196,25 @@ class Matching:
                 restore = self._history.restore_command(series.recorded[min(series.recorded)].step.name)
                 raise mismatch(f"{problem}, cancel the job and run: {restore}")
             if found is not None:
-                series.guessed[want] = branch
+                series.guessed[spec] = branch
         return number
 
-    def _has_other_members(self, race: _Recorded | None, want: Want, asking: Asking, alike: _Recorded) -> bool:
+    def _has_other_members(self, race: _Recorded | None, spec: WaitSpec, asking: Asking, alike: _Recorded) -> bool:
         """Whether the job has passed this round of a loop before the race was changed, although a later round fits better."""
-        if race is None or race is alike or race.digest is not None or not want.kind == race.wants[0].kind == "race":
+        if race is None or race is alike or race.digest is not None or not spec.kind == race.specs[0].kind == "race":
             return False
         if asking.has_company and not (asking.branch.digest is None and alike.digest):
             return False
-        old, new = (_shape(each) for each in (race.wants[0], want))
+        old, new = (_shape(each) for each in (race.specs[0], spec))
         winner = winner_of(list(members(self.steps, race.step.name[:-3])))
         return old != new and winner is not None and self._history.is_passed(winner)
 
-    def _is_passed(self, wait: _Recorded | None, want: Want) -> bool:
+    def _is_passed(self, wait: _Recorded | None, spec: WaitSpec) -> bool:
         """Whether only the recorded wait's signal differs, and the job has gone on from it."""
-        if wait is None or wait.fits(want) or not want.kind == wait.wants[0].kind == "signal":
+        if wait is None or wait.fits(spec) or not spec.kind == wait.specs[0].kind == "signal":
             return False
         # With another digest the wait is from elsewhere in the code, as from the handler of an error that no longer occurs.
         if wait.step.state not in ("done", "timed_out") or wait.step.digest not in (None, _AFTER_RENAMING):
             return False
         later = itertools.takewhile(lambda step: step is not wait.step, reversed(self._job.steps))
         return any(step.started_on >= (wait.step.ended_on or step.started_on) for step in later)
-
-    def check_child(self, name: str, job: NewJob, step: Step | None) -> None:
-        if step is not None and step.kind == "child" and not (self._has_warned or _is_of(job, step)):
-            self._has_warned = True
-            problem = f"a child of {name!r} matches no recorded child, and gets the result of {step.name!r} all the same"
-            advice = "compute its details in a step, so that every run has the same"
-            self._notices.append(Notice("other_child", "%s %s: %s", f"{problem}; {advice}"))
-
-    def names_of_children(self, name: str, jobs: list[NewJob]) -> list[str]:
-        names = [f"{name}[{index}]" for index in range(len(jobs))]
-        steps = [self.steps.get(each) for each in names]
-        others = [index for index, step in enumerate(steps) if step is None or not _is_of(jobs[index], step)]
-        beyond = itertools.takewhile(bool, (self.steps.get(f"{name}[{index}]") for index in itertools.count(len(jobs))))
-        by_digest: dict[str | None, deque[str]] = defaultdict(deque)
-        for step in filter(None, [*(steps[index] for index in others), *beyond]):
-            by_digest[step.digest].append(step.name)
-        if not by_digest:
-            return names
-        chosen = {index: found.popleft() for index in others if (found := by_digest[digests.of_child(jobs[index])])}
-        taken = set(chosen.values())
-        chosen |= {index: names[index] for index in others if index not in chosen and names[index] not in taken}
-        taken = set(chosen.values())
-        free = iter(sorted((names[index] for index in others if names[index] not in taken), key=self.steps.__contains__))
-        for index in others:
-            names[index] = chosen.get(index) or next(free)
-            if (recorded := self.steps.get(names[index])) is not None and recorded.state != "reopened":
-                self.check_child(name, jobs[index], recorded)
-        return names

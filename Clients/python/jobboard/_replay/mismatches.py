@@ -1,4 +1,9 @@
-"""Code that doesn't fit a job's record, which holds the job."""
+"""Finds mismatches: the code asks for other steps than the job has recorded, as after a deployment.
+
+For example, the step "pay" was recorded as a sleep, but is now a call. The job is then held until a worker's code fits its steps.
+Docs/Design/Replay.md has the rules. A job has *passed* a step if an earlier run recorded another one after it was settled. A step
+is *reopened* if a restore has marked it to be recorded again.
+"""
 
 from __future__ import annotations
 
@@ -27,6 +32,7 @@ _REASON = "_jobboard_mismatch"
 
 
 def mismatch(reason: str) -> InvalidArgument:
+    """An error that gets the job held. `reason_of` tells it from other invalid arguments."""
     setattr(error := InvalidArgument(reason), _REASON, reason)
     return error
 
@@ -36,7 +42,7 @@ def has_changed(name: str, recorded: str, now: str) -> InvalidArgument:
 
 
 def reason_of(error: InvalidArgument) -> str | None:
-    """None if the error is a mistake, and no mismatch."""
+    """The reason to hold the job, or None if the error is an ordinary invalid argument."""
     return getattr(error, _REASON, None)
 
 
@@ -58,13 +64,14 @@ def winner_of(race: Sequence[Step]) -> Step | None:
 
 
 class Mismatches:
-    """Those that take a look at several steps. `asked`: the names of the steps that the run has asked for."""
+    """The checks that need more than one of the job's steps. `asked`: the names of the steps that the run has asked for."""
 
     def __init__(self, history: History, asked: Container[str]) -> None:
         self._history = history
         self._asked = asked
-        #: The lists that lack children although all recorded ones have ended: the last of those, and the difference.
-        self._short: dict[str, tuple[Step, str]] = {}
+        #: The calls that ask for more children than were recorded, although all recorded ones have ended. By the call's name:
+        #: the child that ended last, and the reason to hold the job if `growth` confirms the mismatch.
+        self._short_calls: dict[str, tuple[Step, str]] = {}
 
     @functools.cached_property
     def _members(self) -> dict[str, list[Step]]:
@@ -77,13 +84,16 @@ class Mismatches:
 
     @functools.cached_property
     def steps(self) -> dict[str, Step]:
-        """Those of the claim that the code must fit. A reopened call or race has children that another request would repeat."""
+        """The claim's steps that the code must fit.
+
+        Reopened steps are left out, unless they are children or in a race with one: a different request would repeat those.
+        """
         steps = self._history.job.steps
         races = {step.race for step in steps if step.race and step.kind == "child"}
         return {step.name: step for step in steps if step.state != "reopened" or step.kind == "child" or step.race in races}
 
     def check_single(self, name: str, kind: str) -> None:
-        """For a step that the job lacks, or that is reopened."""
+        """For a step that the job lacks or must record again: raises if the name was recorded for another kind of step."""
         if name in self.steps:
             check_kind(self.steps[name], kind)
         elif (found := self._members.get(name)) and found[0].name not in self._asked and found[0].name in self.steps:
@@ -100,16 +110,22 @@ class Mismatches:
             return None
         error = has_changed(name, f"a call of {len(recorded)} children", f"one of {count}")
         # A quota, a request's size or a restore from one child may leave the job with only some of a call's children.
-        if len(recorded) > count or not {step.digest for step in recorded} <= {None, *map(digests.of_child, jobs)}:
+        unknown = {step.digest for step in recorded}.difference([None], map(digests.of_child, jobs))
+        # So more children than recorded can fit, unless a recorded one is missing. One with a fingerprint is matched later.
+        if len(recorded) > count or (unknown and not unknown <= history.marks.fingerprints.keys()):
             raise error
         if all(step.ended_on for step in recorded):
             last = max(reversed(recorded), key=lambda step: step.ended_on or step.started_on)
-            self._short[name] = last, getattr(error, _REASON)
+            self._short_calls[name] = last, getattr(error, _REASON)
         return None
 
     def growth(self, child: str) -> str | None:
-        """Why the list of this new child seems to have grown. Another branch may yet ask for the steps that say so."""
-        if (short := self._short.get(child.rpartition("[")[0])) is None:
+        """The reason to hold the job if this new child's call seems to have gained children through a change of code.
+
+        The sign is a step that began after the call's recorded children had ended, and that this run hasn't asked for: an
+        earlier run went on with fewer children. That isn't final, since another branch may still ask for the step.
+        """
+        if (short := self._short_calls.get(child.rpartition("[")[0])) is None:
             return None
         last, reason = short
         is_listed_later, may_be_inside = True, False
@@ -131,7 +147,7 @@ class Mismatches:
         return None
 
     def check_race(self, name: str, recorded: Sequence[Step], asked: Shape) -> None:
-        """A race that the job has passed only needs a member for its winner."""
+        """A race must have the recorded members. Once the job has passed it, only the winner must still be among them."""
         for step in (self.steps.get(name), *recorded):
             check_kind(step, "race")
         shape, winner = shape_of(recorded), winner_of(recorded)
@@ -144,7 +160,8 @@ class Mismatches:
     def _open_waits(self) -> list[Step]:
         """The recorded waits for signals that the job may not have passed.
 
-        Only a later such wait or race shows that it has. Changed code can record any other step without asking for them.
+        Only a later wait for a signal, or a later race, proves that a wait was passed. Other steps don't, since changed code
+        can record them without asking for the wait.
         """
         waits = [step for step in self._history.job.steps if (step.kind == "signal" or step.race) and step.state != "reopened"]
         if not waits:

@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 
 class Notice(NamedTuple):
-    #: other_child or older_code.
+    #: As the transcripts call it.
     subject: str
     #: For the log, with places for the job's name, its uuid and `argument`.
     template: str

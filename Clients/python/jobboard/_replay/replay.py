@@ -15,14 +15,18 @@ from jobboard._core.steps import MAX_AT_ONCE, checked_name
 from jobboard._members import Call, Member, Sleep, WaitFor
 from jobboard._replay.attempts import Attempts
 from jobboard._replay.branch import Asking, Branch
+from jobboard._replay.catching_up import CatchingUp
+from jobboard._replay.children import Children
+from jobboard._replay.decisions import Decisions
 from jobboard._replay.history import History, NewWait, step_name
-from jobboard._replay.matching import Matching, Want, members, moved_children
+from jobboard._replay.marks import INNER, SKIPPED, Mark, stem
+from jobboard._replay.matching import Matching, WaitSpec, members
 from jobboard._replay.mismatches import Mismatches, check_kind
 from jobboard._replay.notice import Notice
 from jobboard._replay.sent_defaults import SentDefaults
-from jobboard._replay.unrecorded_errors import Gate, LaterSteps
+from jobboard._replay.unrecorded_errors import LaterSteps
 from jobboard._replay.versions import Versions
-from jobboard._replay.wait import Race, Wait, used_twice
+from jobboard._replay.wait import Gate, Race, Wait, used_twice
 from jobboard.errors import InvalidArgument, TooLarge
 from jobboard.models import Job, Step
 
@@ -49,11 +53,14 @@ class Replay:
         self.notices: list[Notice] = []
         #: The branch that has asked for each step.
         self.asked: dict[str, Branch] = {}
+        self.catching_up = CatchingUp(self.history, self.asked)
         #: The names that no step with a function can have. One that fails frees its name.
         self._taken: set[str] = set()
-        self.versions = Versions(self.history, self.asked, self.notices)
+        self.versions = Versions(self.history, self.asked)
+        self._decisions = Decisions(self.history, self.asked, self.versions.names)
         self._sent_defaults = SentDefaults(job.steps, self.asked)
-        self._matching = Matching(self.history, self.notices)
+        self._matching = Matching(self.history)
+        self._children = Children(self.history, self.notices)
         self._mismatches = Mismatches(self.history, self.asked) if job.steps else None
         #: Only for a job with unrecorded errors.
         self.later = LaterSteps(self.history, self.asked) if self.history.has_unrecorded_errors else None
@@ -78,15 +85,55 @@ class Replay:
         return recorded
 
     def _advance(self, branch: Branch, name: str) -> None:
-        branch.previous = name
+        branch.first, branch.previous = branch.first or name, name
         if self.later is not None:
             self.later.note_asked(name, branch)
 
     def gate(self, name: str) -> Wait | None:
         """What a new step must wait for before its first attempt. If the run is suspended for it, the job is held."""
-        if self.later is None or self.attempts.count(name) or self.later.reason(name) is None:
+        if not (self.history.job.steps or self.later) or self.attempts.count(name) or self._obstacle(name) is None:
             return None
-        return Gate(self.history, self.later, name)
+        return Gate(self.history, self._obstacle, name)
+
+    def _is_new(self, name: str) -> bool:
+        """A reopened step isn't, and neither is a further attempt or the sleep before it."""
+        return not (name in self.history.offsets or name in self.history.hidden or self.attempts.count(name))
+
+    def _obstacle(self, name: str) -> str | None:
+        if self.later is not None and (reason := self.later.reason(name)):
+            return reason
+        return (self._decisions.other_path(name) or self._decisions.only_looks_old(name)) if self._is_new(name) else None
+
+    def answer(self, version: str) -> bool:
+        """Takes the recorded step of a version, just before the task gets its answer."""
+        if not (is_new := bool(self.versions.find(version))):
+            self._decisions.note_false(version)
+        return is_new
+
+    def _missing(self, marks: list[Mark]) -> list[Mark]:
+        marks = self.history.marks.missing(marks)
+        self.history.hidden.update(mark.name for mark in marks)
+        return marks
+
+    def marks_before_step(self, name: str, is_nested: bool) -> list[Mark]:
+        """Those to record before its function starts. The caller tells `history.marks` when the cluster has them."""
+        marks = self._decisions.due() if self._is_new(name) else []
+        if is_nested and (self.versions.names or self._decisions.has_version):
+            marks.append(Mark(INNER + stem(name)))
+        return marks and self._missing(marks)
+
+    def marks_of_inner(self, name: str) -> list[Mark]:
+        """Those to record before a version or an error inside a step."""
+        return self._missing([Mark(INNER + stem(name))])
+
+    def marks_before_waits(self, new: list[NewWait]) -> list[Mark]:
+        """Those to record before these steps, or with them."""
+        marks = self._decisions.due() if any(self._is_new(each.name) for each in new) else []
+        return self._missing([*marks, *self._children.due(new)])
+
+    def would_skip(self) -> bool:
+        """Whether new work would be marked for leaving a version or a wait behind, which another branch may still ask for."""
+        return any(mark.name not in self.history.marks.names for mark in self._decisions.skipped())
 
     def _check_kind(self, name: str, recorded: Step | None, kind: str) -> None:
         check_kind(recorded, kind)
@@ -113,20 +160,20 @@ class Replay:
 
     def sleep(self, asking: Asking, name: str, end: Hashable) -> Wait | None:
         """`end`: the duration in milliseconds, or the time."""
-        return self._single(asking, name, Want("sleep", end), None)
+        return self._single(asking, name, WaitSpec("sleep", end), None)
 
     def signal(self, asking: Asking, name: str, signal: str | None) -> Wait | None:
         signal = step_name(name) if signal is None else checked_name(signal, "a signal's name")
-        return self._single(asking, name, Want("signal", signal), signal)
+        return self._single(asking, name, WaitSpec("signal", signal), signal)
 
-    def _single(self, asking: Asking, name: str, want: Want, signal: str | None) -> Wait | None:
-        if (numbered := self._matching.name_of_wait(step_name(name), want, asking)) is None:
+    def _single(self, asking: Asking, name: str, spec: WaitSpec, signal: str | None) -> Wait | None:
+        if (numbered := self._matching.name_of_wait(step_name(name), spec, asking)) is None:
             return None
         history = self.history
         digest = _digest(asking)
         self._take([numbered], asking)
-        self._check_kind(numbered, recorded := history.find(numbered), want.kind)
-        return Wait(history, want.kind, [numbered], [NewWait(numbered, want.kind, 0, digest, signal)] if recorded is None else [])
+        self._check_kind(numbered, recorded := history.find(numbered), spec.kind)
+        return Wait(history, spec.kind, [numbered], [NewWait(numbered, spec.kind, 0, digest, signal)] if recorded is None else [])
 
     def child(self, asking: Asking, name: str, job: NewJob) -> Wait:
         if not isinstance(job, NewJob) or not isinstance(name, str):
@@ -134,14 +181,17 @@ class Replay:
         (job,) = self._sent_defaults.as_recorded(name, [job])
         self._take([name], asking)
         self._check_kind(name, recorded := self.history.find(name), "child")
-        self._matching.check_child(name, job, recorded)
-        return Wait(self.history, "child", [name], [_new_child(name, 0, job)] if recorded is None else [])
+        self._children.check_single(name, job)
+        new = [_new_child(name, 0, job)] if recorded is None else []
+        self._children.add_fingerprints(new, {0: job})
+        return Wait(self.history, "child", [name], new)
 
     def children(self, asking: Asking, name: str, jobs: list[NewJob]) -> Wait:
         jobs = self._sent_defaults.as_recorded(step_name(name), jobs)
         if self._mismatches is not None:
             self._mismatches.check_children(step_name(name), jobs)
-        names = self._matching.names_of_children(step_name(name), jobs)
+        self._decisions.check_list(name, len(jobs))
+        names = self._children.names_in_list(name, jobs)
         self._take(names, asking)
         asking.branch.previous = name
         new = []
@@ -149,6 +199,7 @@ class Replay:
             check_kind(recorded := self.history.find(each), "child")
             if recorded is None:
                 new.append(_new_child(each, index, jobs[index]))
+        self._children.add_fingerprints(new, dict(enumerate(jobs)))
         return Wait(self.history, "child", names, new)
 
     def race(self, asking: Asking, name: str, waits: Sequence[Member]) -> Wait | None:
@@ -157,26 +208,28 @@ class Replay:
         keys = tuple(map(_member_key, waits))
         if not 0 < len(waits) <= MAX_AT_ONCE:
             raise InvalidArgument(f"first takes 1 to {MAX_AT_ONCE} waits")
-        if (numbered := self._matching.name_of_wait(step_name(name), Want("race", keys), asking)) is None:
+        if (numbered := self._matching.name_of_wait(step_name(name), WaitSpec("race", keys), asking)) is None:
             return None
         check_kind(history.find(numbered), "race")
         for step in (recorded := list(members(history.steps, numbered))):
             check_kind(step, "race")
         asked = [(kind, subject if kind == "signal" else None) for kind, subject in keys]
+        jobs = {index: wait.job for index, wait in enumerate(waits) if isinstance(wait, Call)}
+        indexes = {}
         if self._mismatches is not None:
-            self._mismatches.check_race(numbered, recorded or list(members(self._mismatches.steps, numbered)), asked)
+            claimed = recorded or list(members(self._mismatches.steps, numbered))
+            self._mismatches.check_race(numbered, claimed, asked)
+            indexes = self._children.indexes_in_race(name, jobs, claimed)
         names = [f"{numbered}[{index}]" for index in range(len(recorded) or len(waits))]
         digest = _digest(asking)
         self._take(names, asking)
-        moved = moved_children(recorded, keys)
-        for step, wait in zip(recorded, waits, strict=False):
-            if isinstance(wait, Call) and step.name not in moved:
-                self._matching.check_child(name, wait.job, step)
         new = [
             NewWait(names[index], kind, index, keys[index][1] if kind == "child" else digest, signal)
             for index, (kind, signal) in enumerate(() if recorded else asked)
         ]
-        return Race(history, names, new, asked, moved)
+        self._children.add_fingerprints(new, jobs)
+        # A reopened race is recorded again in the code's order.
+        return Race(history, names, new, asked, indexes if recorded else {})
 
     def _take(self, names: list[str], asking: Asking) -> None:
         for name in names:
@@ -225,7 +278,7 @@ class Replay:
         else:
             return None
         growth = self._mismatches.growth(name) if self._mismatches is not None and wait.kind == "child" else None
-        return growth or (None if self.later is None else self.later.reason(name))
+        return growth or self._obstacle(name)
 
     @property
     def is_in_doubt(self) -> bool:
@@ -252,9 +305,24 @@ class Replay:
         names = [name for wait in waits for name in (wait.names if wait.kind == "race" else (wait.pending or wait.names)[-1:])]
         return Suspension(names[:MAX_AT_ONCE], needs_all=False)
 
+    def reason_not_to_end(self, *, is_complete: bool) -> str | None:
+        """Why the job must be held instead of being completed, or of starting again."""
+        return self._decisions.other_path(None) or (self._decisions.lost_signal() if is_complete else None)
+
     def restart(self) -> list[str]:
         """For `continue_with`. Returns the waits whose signals go back to the inbox."""
         return self.history.unread()
+
+    def unread_at_end(self) -> list[str]:
+        """The same for a consume, where they may start a successor. A wait that only earlier code had has done its work."""
+        history = self.history
+
+        def was_received(step: Step) -> bool:
+            is_skipped = SKIPPED + stem(step.name) in history.marks.names
+            return step.name not in self.asked and history.is_passed(step) and not is_skipped
+
+        recorded = ((name, history.steps.get(name)) for name in history.unread())
+        return [name for name, step in recorded if (name in history.sent if step is None else not was_received(step))]
 
 
 def _digest(asking: Asking) -> str | None:

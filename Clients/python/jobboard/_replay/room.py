@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from jobboard._core import values
@@ -33,16 +34,38 @@ class Room:
         self._bytes = -1
         self._reserved: dict[str, int] = {}
 
-    def reserve(self, name: str, subject: str | None = None) -> None:
-        """Keeps room for a step without its value, so that it can at least be marked as unstored."""
-        size = _size_of(name, None, subject)
+    @property
+    def used(self) -> int:
+        """In bytes."""
         if self._bytes < 0:
             self._bytes = sum(_size_of(each.name, each.value) for each in self._job.signals) + sum(
                 _size_of(each.name, each.value, each.child.board if each.child else each.signal)
                 for each in self._job.steps
                 if each.state != "reopened"
             )
-        if self._count >= _MAX_STEPS or self._bytes + size > _MAX_BYTES:
+        return self._bytes
+
+    def _has_room(self, count: int, size: int) -> bool:
+        return self.used + size <= _MAX_BYTES and self._count + count <= _MAX_STEPS
+
+    def fitting(self, steps: Mapping[str, Any]) -> list[str]:
+        """The names of those values that the job has room for."""
+        found: list[str] = []
+        total = 0
+        for name, value in steps.items():
+            if self._has_room(len(found) + 1, total + (size := _size_of(name, value))):
+                found.append(name)
+                total += size
+        return found
+
+    def add(self, name: str, value: Any) -> None:
+        """For one of those once it is recorded, or for a mark that the cluster adds."""
+        self._count += 1
+        self._bytes = self.used + _size_of(name, value)
+
+    def reserve(self, name: str, subject: str | None = None) -> None:
+        """Keeps room for a step without its value, so that it can at least be marked as unstored."""
+        if not self._has_room(1, size := _size_of(name, None, subject)):
             limit = f"a job has room for {_MAX_STEPS} steps and signals, and {_MAX_BYTES >> 20} MiB"
             raise TooLarge(f"the step {name!r} was not started: {limit}; go on in a child or with continue_with")
         self._reserved[name] = size

@@ -1,6 +1,7 @@
 """Recognises recorded children whose details have defaults of models that are left out today.
 
 Workers up to 0.6.0 sent all of those, or the ones that looked computed. A digest doesn't say which, so the choices are tried.
+Their digests also covered the values that factories had made.
 """
 
 from __future__ import annotations
@@ -57,12 +58,12 @@ class SentDefaults:
 
     def as_recorded(self, name: str, jobs: list[NewJob]) -> list[NewJob]:
         """Gives the jobs of a call the digests under which they were recorded."""
-        if not any(job._omissions for job in jobs):
+        if not any(job._omissions or job._made for job in jobs):
             return jobs
         unknown = {step.digest for step in self._children.get(name, ()) if step.digest and step.name not in self._asked}
         if not unknown or not (unknown := unknown - set(map(digests.of_child, jobs))):
             return jobs
-        return [job._with(_digest=self._search(job, unknown)) if job._omissions else job for job in jobs]
+        return [job._with(_digest=self._search(job, unknown)) if job._omissions or job._made else job for job in jobs]
 
     def race_as_recorded(self, name: str, waits: Sequence[Member]) -> list[Member]:
         calls = {index: wait for index, wait in enumerate(waits) if isinstance(wait, Call) and isinstance(wait.job, NewJob)}
@@ -70,7 +71,7 @@ class SentDefaults:
         return [Call(next(jobs), detach=calls[index].detach) if index in calls else wait for index, wait in enumerate(waits)]
 
     def _search(self, job: NewJob, unknown: set[str]) -> str | None:
-        for choice in self._found:
+        for choice in [frozenset(), *self._found] if job._made else self._found:
             if (digest := digests.with_defaults(job, choice)) in unknown:
                 return digest
         for choice in itertools.islice(_choices(list(dict.fromkeys(each.field for each in job._omissions))), _MAX_CHOICES):

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from jobboard._replay.branch import Branch
 from jobboard._replay.history import INTERNAL, History
-from jobboard._replay.wait import Wait
 from jobboard.models import Step
 
 _UNDONE = ("withdrawn", "reopened")
@@ -46,15 +45,3 @@ class LaterSteps:
         repeat = f"Only if it should run as well as {step.name!r}, cancel the job and run: {restore} (or with --afresh)"
         ways_on = f"skip it for this job with run.version. {repeat}"
         return f"{fact}, perhaps after an error that was caught and not recorded; {ways_on}"
-
-
-class Gate(Wait):
-    """Keeps a new step's function from running while later steps are unasked. The cluster never hears of it."""
-
-    def __init__(self, history: History, later: LaterSteps, name: str) -> None:
-        super().__init__(history, "gate", [name], [])
-        self._later = later
-
-    @property
-    def pending(self) -> list[str]:
-        return self.names if self._later.reason(self.names[0]) else []

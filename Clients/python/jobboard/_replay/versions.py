@@ -2,45 +2,35 @@
 
 from __future__ import annotations
 
-import functools
-
 from jobboard._replay.branch import Branch, digest_after
 from jobboard._replay.history import History, step_name
 from jobboard._replay.mismatches import KINDS, has_changed
-from jobboard._replay.notice import Notice
 from jobboard._replay.wait import used_twice
 from jobboard.models import Step
 
 PREFIX = "$version:"
 
 
-def _is_answer(step: Step) -> bool:
+def is_answer(step: Step) -> bool:
     """The task's own steps may have such names too."""
     return step.name.startswith(PREFIX) and step.kind == "value" and isinstance(step.value, bool)
 
 
 class Versions:
-    def __init__(self, history: History, asked: dict[str, Branch], notices: list[Notice]) -> None:
+    def __init__(self, history: History, asked: dict[str, Branch]) -> None:
         self._history = history
         self._asked = asked
-        self._notices = notices
         #: The steps of the versions that the run has asked for, whose names the task can't use.
         self.names: set[str] = set()
-
-    @functools.cached_property
-    def _unasked(self) -> dict[str, int]:
-        """The offsets of the true answers that this run hasn't asked for."""
-        return {step.name: offset for offset, step in enumerate(self._history.job.steps) if step.value and _is_answer(step)}
 
     def ask(self, name: str) -> str:
         """Returns the name of the version's step."""
         step = step_name(PREFIX + step_name(name, "a version's name"))
         if step in self._asked:
             raise used_twice(step)
-        if (found := self._history.find(step)) is not None and not _is_answer(found):
+        if (found := self._history.find(step)) is not None and not is_answer(found):
             raise has_changed(step, KINDS[found.kind], "a version")
         self.names.add(step)
-        self._unasked.pop(step, None)
         return step
 
     def find(self, step: str) -> bool | None:
@@ -51,9 +41,11 @@ class Versions:
 
         The order of the steps can't rule that out, since one that was added before this point is recorded after them.
         """
-        steps = self._history.claimed_steps()
+        is_inner = self._history.marks.is_inner
+        steps = [step for step in self._history.claimed_steps() if not is_inner(step.name)]
         asked = self._asked.copy()
-        if any(step.attempt_of not in asked for step in self._history.job.steps if step.attempt_of and step.state != "withdrawn"):
+        tried = (step.attempt_of for step in self._history.job.steps if step.attempt_of and step.state != "withdrawn")
+        if any(name not in asked and not is_inner(name) for name in tried):
             return True
         # The steps of this run that were not yet recorded when the one at hand was.
         later = list(asked.keys() - {step.name for step in steps})
@@ -70,21 +62,9 @@ class Versions:
             elif step.kind == "value":
                 # No run asks again for a step inside one that has its result.
                 is_earlier = is_behind or bool(reached and step.started_on and (step.started_on, step.order or 0) < reached)
-                if not (_is_answer(step) or (is_earlier and may_be_inside and step.state != "reopened")):
+                if not (is_answer(step) or (is_earlier and may_be_inside and step.state != "reopened")):
                     return True
             # Nor for the pauses between the tries of a step whose errors weren't recorded, once that has succeeded.
             elif step.kind != "sleep" or step.digest is None or step.digest not in map(digest_after, later):
                 return True
         return False
-
-    def warn_of_older_code(self) -> None:
-        """Before new work: a job that has taken a new path may have come to a worker that lacks it."""
-        if not self._unasked:
-            return
-        job = self._history.job
-        replayed = max((offset for offset, step in enumerate(job.steps) if step.name in self._asked), default=-1)
-        passed = [name for name, offset in list(self._unasked.items()) if offset < replayed or offset == len(job.steps) - 1]
-        if missed := [name for name in passed if name not in self._asked]:
-            self._unasked.clear()
-            text = "%s %s has taken the new path at the version %r, which this code has not asked for; it may be older code"
-            self._notices.append(Notice("older_code", text, missed[0].removeprefix(PREFIX)))

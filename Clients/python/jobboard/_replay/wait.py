@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
+from jobboard._core import failure_texts
 from jobboard._replay.final_errors import of_steps
 from jobboard._replay.history import History, NewWait, value_of
 from jobboard._replay.mismatches import Shape, described, has_changed
@@ -86,7 +88,7 @@ class Race(Wait):
     """A race is over when one of its steps is settled. `asked`: each member's kind and signal in this run's code."""
 
     def __init__(self, history: History, names: list[str], new: list[NewWait], asked: Shape, moved: dict[str, int]) -> None:
-        """`moved`: the indexes of the children that have changed places, by their steps' names."""
+        """`moved`: the indexes of the members that the recorded children answer, by their steps' names."""
         super().__init__(history, "race", names, new)
         self._asked = asked
         self._moved = moved
@@ -111,10 +113,22 @@ class Race(Wait):
         return [index, *super().results()]
 
 
+class Gate(Wait):
+    """Keeps a new step's function from running for as long as `reason` has one. The cluster never hears of it."""
+
+    def __init__(self, history: History, reason: Callable[[str], str | None], name: str) -> None:
+        super().__init__(history, "gate", [name], [])
+        self._reason = reason
+
+    @property
+    def pending(self) -> list[str]:
+        return self.names if self._reason(self.names[0]) else []
+
+
 def _failure(step: Step) -> JobFailed:
     uuid = step.child and step.child.uuid
     details, what = {"failure": step.value, "step": step.name, "uuid": uuid}, f"the child {uuid} of the step {step.name!r}"
     if step.value == "cancelled":
         return JobCancelled(f"{what} was cancelled", details=details)
-    failure = "".join(f": {line}" for line in str(step.value or "").strip().splitlines()[-1:])
+    failure = f": {failure_texts.cause(str(step.value))}" if step.value else ""
     return JobFailed(f"{what} is in the trash{failure}", details=details)

@@ -9,7 +9,6 @@ from typing import Any
 from jobboard._client import Client
 from jobboard._core import claims, stored_outcomes
 from jobboard._replay.history import STEPS
-from jobboard._rules import warn_once
 from jobboard.models import Job
 
 #: An object with the key `STEPS` is an envelope, which may also have these. Any other checkpoint is the task's value alone.
@@ -77,16 +76,12 @@ class Checkpoint:
             self._job.__dict__["checkpoint"] = _stored(_without_misfit(self._job.checkpoint))
 
 
-def warn_of_transaction(job: Job) -> None:
-    if _is_in_transaction():
-        advice = "if that rolls back, a retry skips the lost work; put atomic() inside the step"
-        warn_once(f"{job.name} {job.uuid} has stored a step or checkpoint inside a transaction; {advice}")
-
-
-def _is_in_transaction() -> bool:
+def is_in_transaction() -> bool:
     """Storing on commit would be no better: after a rollback, it would repeat what a step has done outside the database."""
     # Before 4.1, Django can list its connections only by loading every database's driver.
     if "django.db" not in sys.modules or sys.modules["django"].VERSION < (4, 1):
         return False
     connections, settings = sys.modules["django.db"].connections, sys.modules["django.conf"].settings
-    return settings.configured and any(each.in_atomic_block for each in connections.all(initialized_only=True))
+    opened = connections.all(initialized_only=True) if settings.configured else ()
+    # A test's own transaction surrounds everything.
+    return any(not block._from_testcase for each in opened for block in each.atomic_blocks)

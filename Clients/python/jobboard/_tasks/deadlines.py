@@ -8,7 +8,9 @@ import time
 from collections.abc import Callable
 from typing import NamedTuple
 
-#: Seconds that a step gets after its timeout. Then its job is held.
+from jobboard._rules import Rules
+
+#: Seconds that a step gets after its timeout. Then the attempt has failed with an unknown outcome.
 STEP_CLEANUP = 60
 
 
@@ -22,6 +24,18 @@ class Deadline(NamedTuple):
     def end(self) -> float:
         """When the worker gives up the run."""
         return self.time if self.step is None else self.time + STEP_CLEANUP
+
+
+class Attempt(NamedTuple):
+    """What the worker needs to record the failure of a step that doesn't return."""
+
+    step: str
+    #: The name of the sleep before the next attempt, or None if this is the last.
+    sleep: str | None
+    #: How many attempts have failed before.
+    failures: int
+    #: With the step's backoff. None stands for the task's.
+    rules: Rules | None
 
 
 _NONE = Deadline(math.inf)

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Callable
 from typing import Any, Protocol
 
-from jobboard._core.calls import log
 from jobboard._rules import Rules
 from jobboard.errors import InvalidArgument
 
@@ -24,5 +24,11 @@ def redefine(earlier: _Task, later: _Task) -> None:
     if earlier.function is not later.function:
         advice = "set name= on each, or to define it again, first delete it from app.tasks"
         raise InvalidArgument(f"{later.origin} has made two tasks named {later.name!r}; {advice}")
-    if earlier._rules != later._rules:
-        log.warning("%s is registered again with other options, which now hold for all its jobs", later.name)
+    if _comparable(earlier._rules) != _comparable(later._rules):
+        problem = f"{later.name} is registered again with other options, but a worker applies one set to all jobs of a name"
+        raise InvalidArgument(f"{problem}; give both the same, or set name= on one")
+
+
+def _comparable(rules: Rules) -> Rules:
+    """A loop makes a new function for each registration."""
+    return dataclasses.replace(rules, backoff=None) if callable(rules.backoff) else rules

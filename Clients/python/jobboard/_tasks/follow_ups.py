@@ -5,10 +5,11 @@ from __future__ import annotations
 from typing import Any, ParamSpec, Protocol
 
 from jobboard._client import Client
+from jobboard._core import constant_keys
 from jobboard._core.calls import log
 from jobboard._core.endings import check_follow_up
 from jobboard._core.posts import NewJob
-from jobboard._rules import warn_once
+from jobboard._replay.final_errors import refusal
 from jobboard._tasks.run_state import RunState
 from jobboard.errors import InvalidArgument, TooLarge
 
@@ -38,8 +39,13 @@ def add_follow_up(state: RunState, jobs: list[NewJob], task: Postable[...], args
             raise AttributeError(f"post takes a task of a jobboard app or backend, as in post(resize, 7); got {kind}")
         job = task.job(*args, **kwargs)
         check_follow_up(parent, job)
-    if job._board is None and (own := task.client.board) != parent.board:
-        warn_once(f"as a follow-up, {job.fields['name']} runs on the board {parent.board}, without the limits of {own}")
+        try:
+            job = constant_keys.follow_up(job, parent, jobs)
+            if job._board is None:
+                state.app._check_move(job, parent.board, "a follow-up")
+        except InvalidArgument as error:
+            state.refuse(refusal(error))
+            raise
     jobs.append(job)
     state.follow_up_bytes += len(job._details or b"") + _JOB_BYTES
     if not state.has_too_many_follow_ups and (len(jobs) > _MAX_FOLLOW_UPS or state.follow_up_bytes > _MAX_BYTES):

@@ -1,4 +1,4 @@
-"""Keys that a task computes from its arguments."""
+"""A task's keys: constant, or computed from its arguments."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
-from jobboard._core.posts import JobOptions
+from jobboard._core.posts import JobOptions, NewJob
 from jobboard._tasks import signatures
 from jobboard.errors import InvalidArgument
 
@@ -54,3 +54,9 @@ def with_key(
         rule = f"at most {_MAX_BYTES} bytes without control characters"
         raise InvalidArgument(f"the key's function of {name} must return {rule}; use a hash of such arguments")
     return options | ({"key": key} if key else _NO_KEY)
+
+
+def mark_constant(job: NewJob, own_key: object, signature: inspect.Signature) -> None:
+    """`own_key`: the option of the task's definition."""
+    if isinstance(own_key, str) and signature.parameters and "on_conflict" not in job.fields:
+        job._has_task_key = job.fields.get("key") == own_key

@@ -28,8 +28,11 @@ def make_job(
         job = NewJob(name, details, **options)
     except InvalidArgument as error:
         raise error if converts else _convert.advised(error) from None
+    advice = ", or annotate the parameter" + ("" if converts else " and set convert=True")
+    values.refuse_changed_keys(details, job._details or b"", f"the arguments of {name}", advice)
     if converts:
         job._omissions = tuple(omissions.find(details))
+        job._made = tuple(omissions.find_made(details))
     job._has_default_trace = not is_chosen and options.get("traceparent", trace) == trace
     return job, options
 

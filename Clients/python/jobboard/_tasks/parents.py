@@ -7,9 +7,17 @@ from collections.abc import AsyncIterator, Iterator
 from itertools import islice
 
 from jobboard._core import calls
+from jobboard._replay import marks
 from jobboard._tasks.run_state import RunState, in_thread
 from jobboard.errors import Forgotten, Unavailable
 from jobboard.models import Job
+
+
+def _without_marks(job: Job) -> Job:
+    """A compensation may undo each step that is done."""
+    if job.steps:
+        vars(job)["steps"] = tuple(step for step in job.steps if not step.name.startswith(marks.PREFIX))
+    return job
 
 
 class Parents:
@@ -25,7 +33,7 @@ class Parents:
             try:
                 for job in islice(state.client.parents(state.job), seen, None):
                     seen += 1
-                    yield job
+                    yield _without_marks(job)
                 return
             except Forgotten as error:
                 state.finals.mark(error)

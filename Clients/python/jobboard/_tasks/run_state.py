@@ -17,9 +17,10 @@ from jobboard._core.posts import NewJob
 from jobboard._replay.final_errors import FinalErrors, refusal
 from jobboard._replay.history import has_steps, has_unrecorded_errors
 from jobboard._rules import DEFAULT, warn_of_refusal
-from jobboard._tasks.checkpoint import Checkpoint
-from jobboard._tasks.deadlines import Deadline, Deadlines
+from jobboard._tasks.checkpoint import Checkpoint, is_in_transaction
+from jobboard._tasks.deadlines import Attempt, Deadline, Deadlines
 from jobboard._tasks.lazy import Lazy
+from jobboard._tasks.output import Output
 from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, ReadOnly
 from jobboard.models import Job
 
@@ -40,6 +41,7 @@ async def in_thread(function: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwa
 
 class _App(Protocol):
     def _task_of(self, job: Job) -> Any: ...
+    def _check_move(self, job: NewJob, board: str, role: str) -> None: ...
     def _board_of(self, child: NewJob) -> str | None: ...
     def _result_of(self, child: NewJob, plain: Any) -> Any: ...
 
@@ -94,6 +96,8 @@ class RunState:
     has_progressed = False
     #: Why the job is left to another worker.
     misfit: str | None = None
+    #: None until the run emits or logs something.
+    output: Output | None = None
     follow_up_bytes = 0
     has_too_many_follow_ups = False
     #: A copy from before `begin` has changed the limit.
@@ -135,9 +139,19 @@ class RunState:
         return set()
 
     @Lazy
+    def attempts(self) -> dict[str, Attempt]:
+        """By the names of the steps that are running. One inside another has the attempt of the outermost."""
+        return {}
+
+    @Lazy
     def tasks(self) -> set[Any]:
         """The run's asyncio tasks."""
         return set()
+
+    def open_output(self) -> Output:
+        """If two threads make one, both get the first."""
+        output: Output = self.output or vars(self).setdefault("output", Output(self.job, self.client, lambda: self.is_lost))
+        return output
 
     @property
     def is_lost(self) -> bool:
@@ -171,6 +185,13 @@ class RunState:
     def note_deadline(self, deadline: Deadline) -> None:
         self.deadline = deadline
 
+    def note_attempt(self, step: str, attempt: Attempt | None) -> None:
+        """When a step's function starts, and with None when the step has ended."""
+        if attempt is None:
+            self.attempts.pop(step, None)
+        else:
+            self.attempts[step] = attempt
+
     def hold(self, reason: str) -> NoReturn:
         """Unwinds a run whose code doesn't fit its job."""
         self.hold_reason = self.hold_reason or reason
@@ -193,6 +214,13 @@ class RunState:
         error = refusal(InvalidArgument(f"every run of a workflow would repeat {what} outside a step; {_POST_ADVICE}"))
         self.refuse(error)
         raise self.finals.mark(error)
+
+    def check_transaction(self, what: str, advice: str) -> None:
+        """Before something is stored with the job. After a rollback, a retry would skip the work that was lost."""
+        if is_in_transaction():
+            error = refusal(InvalidArgument(f"{what} is inside a transaction, whose rollback wouldn't undo its record; {advice}"))
+            self.refuse(error)
+            raise self.finals.mark(error)
 
     def note_request(self, name: object) -> None:
         """Before a step or wait."""

@@ -5,10 +5,12 @@ from __future__ import annotations
 from typing import Generic, ParamSpec, Protocol
 
 from jobboard import _integrations
-from jobboard._core.calls import log
-from jobboard._core.flow import ScheduleOptions
+from jobboard._client import Client
+from jobboard._core import values
+from jobboard._core.flow import ScheduleOptions, schedule_fields
 from jobboard._core.running import running
 from jobboard._tasks.follow_ups import Postable
+from jobboard.errors import InvalidArgument, NotFound
 from jobboard.models import Schedule
 
 _P = ParamSpec("_P")
@@ -33,11 +35,24 @@ class TaskSchedule(Generic[_P]):
         if job.fields.get("traceparent") == current_trace():
             # The runs are not part of the trace of the caller.
             job.fields.pop("traceparent", None)
-        if name is None:
-            name, content = job.fields["name"], (job.encode(), self._options)
-            if self._app._unnamed_schedules.setdefault((client.board, name), content) != content:
-                log.warning("the schedule %r replaces one that this process has set; to keep both, give each a name", name)
-        return client.set_schedule(name, job, **self._options)
+        if name is not None:
+            return client.set_schedule(name, job, **self._options)
+        name, known = job.fields["name"], self._app._unnamed_schedules
+        content = values.decode(job.encode()), schedule_fields(self._options)
+        if known.get((client.board, name), content) != content and _exists(client, name):
+            advice = f"to keep both, give each a name, and to replace it, use schedule({name!r}, ...)"
+            raise InvalidArgument(f"this process has already scheduled {name} with another timing or job; {advice}")
+        schedule = client.set_schedule(name, job, **self._options)
+        known[client.board, name] = content
+        return schedule
+
+
+def _exists(client: Client, name: str) -> bool:
+    try:
+        client.schedule(name)
+    except NotFound:
+        return False
+    return True
 
 
 def current_trace() -> str | None:

@@ -62,10 +62,10 @@ class Activity(NamedTuple):
     is_isolated: bool
     #: It is in a coroutine, and that is the one that the event loop is running.
     is_in_coroutine: bool
-    holds_loop: bool
+    occupies_loop: bool
     waits_for_jobs: bool
     #: It has timed out in the middle of work that its own or a caller's `on_trash` job may have to undo.
-    holds_up_hook: bool = False
+    delays_hook: bool = False
 
 
 Action = (

@@ -67,11 +67,11 @@ class Verdict:
     #: The fence of the one job that fails.
     culprit: int | None = None
 
-    def suspects(self, last: Snapshot, held: Collection[int]) -> set[int]:
+    def suspects(self, last: Snapshot, owned: Collection[int]) -> set[int]:
         """Which of the fences that the dead process holds may have caused its end."""
         here = {run.fence for run in last.runs if run.is_here}
         # Without a run or a stuck task, the crash may have come from reading a job.
-        return here.intersection(held) if here or last.state == State.STUCK else set(held)
+        return here.intersection(owned) if here or last.state == State.STUCK else set(owned)
 
 
 @dataclass

@@ -58,6 +58,9 @@ class _Journal(Journal):
     def store(self, name: str, state: str, value: Any, duration: float | None = None) -> None:
         self.note(new_step(name, state, value), state)
 
+    def return_unread(self) -> None:
+        pass
+
     def refresh(self) -> bool:
         with self.lock:
             for name in list(self.history.order.unplaced):

@@ -20,6 +20,7 @@ from jobboard._app import App
 from jobboard._core import durations, running
 from jobboard._core.calls import DENIED, TRANSIENT
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE, _load_authorities, _load_token
+from jobboard._core.visible import visible
 from jobboard._worker import isolation, logs, processes, supervisor
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.check import find_misfits
@@ -131,7 +132,7 @@ def _check(load: Callable[[], App], set_up_logs: Callable[[], None], options: Na
     finally:
         running.stray_writes = None
     for misfit in misfits:
-        print(f"{misfit.uuid} {misfit.name}: {misfit.reason}", flush=True)
+        print(visible(f"{misfit.uuid} {misfit.name}: {misfit.reason}"), flush=True)
     print(f"checked {count} {'job' if count == 1 else 'jobs'}", file=sys.stderr)
     return 1 if misfits else 0
 

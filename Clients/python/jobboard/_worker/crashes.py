@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from jobboard._client import Client
-from jobboard._core import claims
+from jobboard._core import claims, failure_texts
 from jobboard._core.endings import Abandon, Ending, Trash
 from jobboard._core.requests import is_proxy_limit
 from jobboard._replay.history import STEPS
@@ -26,8 +26,9 @@ class Crashed(Abandon):
     """Abandons a job with the mark. Pass it through `marked` before reporting it."""
 
     def __init__(self, claim: Claim | Job, cause: str, *, is_guilty: bool, delay: float | None = None) -> None:
-        super().__init__(claim, delay=delay, failure=cause if is_guilty else None)
-        self.cause, self.is_marked = cause, False
+        self.cause = failure_texts.of_stack(cause)
+        self.is_marked = False
+        super().__init__(claim, delay=delay, failure=self.cause if is_guilty else None)
 
 
 def max_lost_claims(job: Job) -> int:

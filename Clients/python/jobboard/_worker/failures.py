@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import traceback
 from collections.abc import Iterable
 from types import TracebackType
 
 from jobboard import _integrations
 from jobboard._context import Failure, Reject, Retry
+from jobboard._core import failure_texts
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Abandon, Ending, Trash
 from jobboard._replay.final_errors import is_group, summary, with_members
@@ -56,9 +56,9 @@ def ending_for(context: Context, error: BaseException) -> Ending:
     errors = [each for each in with_members(error) if not is_group(each)]
     if state.is_suspending:
         return _suspension(context, errors)
-    if (held := reason_to_hold(state, error)) is not None:
-        log.warning("%s %s is held: %s", job.name, job.uuid, held)
-        return HoldJob(job, held)
+    if (hold_reason := reason_to_hold(state, error)) is not None:
+        log.warning("%s %s is held: %s", job.name, job.uuid, hold_reason)
+        return HoldJob(job, hold_reason)
     if state.fatal is not None and not isinstance(error, Failure):
         error, errors = state.fatal, [state.fatal]
     if errors and all(isinstance(each, Retry) for each in errors):
@@ -88,7 +88,7 @@ def ending_for(context: Context, error: BaseException) -> Ending:
     if isinstance(error, Failure):
         text = str(error)
     else:
-        text = "".join(traceback.format_exception(type(cause), cause, frames))
+        text = failure_texts.of_error(cause, frames)
         if retry is not None and state.rules.at_most_once:
             text += "the task has raised Retry, but at_most_once forbids another run"
         fate = "goes to the trash without a retry" if is_rejected else state.fate()

@@ -9,8 +9,10 @@ import sys
 from typing import Any
 
 from jobboard._core.running import running
+from jobboard._core.visible import make_visible, visible
 
 log = logging.getLogger("jobboard.worker")
+log.addFilter(make_visible)
 
 
 @functools.cache
@@ -28,6 +30,10 @@ def name_jobs() -> None:
 
 
 class _Formatter(logging.Formatter):
+    def format(self, record: logging.LogRecord) -> str:
+        """It also shows the records of tasks, which may quote their arguments."""
+        return visible(super().format(record))
+
     def formatMessage(self, record: logging.LogRecord) -> str:
         uuid = getattr(record, "jobboard_uuid", None)
         job = "" if uuid is None or uuid in record.message else f" [{getattr(record, 'jobboard_name', '')} {uuid}]"

@@ -141,14 +141,14 @@ class Loop:
         entered: concurrent.futures.Future[Any] = concurrent.futures.Future()
         left: concurrent.futures.Future[BaseException | None] = concurrent.futures.Future()
 
-        async def hold() -> None:
+        async def stay_inside() -> None:
             async with manager:
                 entered.set_result(contextvars.copy_context())
                 if (error := await asyncio.wrap_future(left)) is not None:
                     raise error
 
-        held = asyncio.run_coroutine_threadsafe(_captured(hold()), self._loop)
-        concurrent.futures.wait([entered, held], return_when=concurrent.futures.FIRST_COMPLETED)
+        staying = asyncio.run_coroutine_threadsafe(_captured(stay_inside()), self._loop)
+        concurrent.futures.wait([entered, staying], return_when=concurrent.futures.FIRST_COMPLETED)
         if entered.done():
             for variable, value in entered.result().items():
                 variable.set(value)
@@ -158,7 +158,7 @@ class Loop:
                 left.set_result(raised)
             else:
                 left.set_result(None)
-        if (error := held.result()[1]) is not None:
+        if (error := staying.result()[1]) is not None:
             raise error
 
     def blocked_for(self) -> float:

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta, timezone
 from typing import Any
 
 from jobboard._client import Client
-from jobboard._core import calls, claims, default_limit, stored_outcomes, values, workflows
+from jobboard._core import calls, claims, default_limit, output, stored_outcomes, values, workflows
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.posts import NewJob
 from jobboard._core.requests import is_proxy_limit
@@ -51,7 +51,7 @@ def timeout_text(seconds: float | None) -> str:
 
 
 def instead(client: Client, ending: Ending, error: JobboardError, *, has_room: bool = True) -> Ending | None:
-    """What to report after an ending has failed for good. `has_room`: the worker can hold another outcome, and still work."""
+    """What to report after an ending has failed for good. `has_room`: the worker can keep another outcome, and still work."""
     job, is_refused = ending.claim, ending._is_refused_by(error)
     if isinstance(error, ClaimLost | NotFound) and not is_refused:
         if isinstance(ending, Consume):
@@ -107,6 +107,7 @@ def _postponed(client: Client, ending: Consume, error: JobboardError, has_room: 
         return _delayed_again(client, ending.claim) or postponed
     job, outcome = ending.claim, _outcome(ending)
     try:
+        _finalize_output(client, ending)
         if ending._refusals or not _succeeds(lambda: _save_as_checkpoint(client, job, outcome)):
             can_wait = _can_wait(ending)
             # The jobs that fill the quota may need its group's slot, so it waits on the board, also without a failure.
@@ -131,6 +132,7 @@ def _insisted(client: Client, ending: Consume, error: JobboardError) -> Ending:
     job = ending.claim
     if not ending._refusals:
         with suppress(*calls.TRANSIENT):
+            _finalize_output(client, ending)
             outcome = _outcome(ending)
             if not _succeeds(lambda: _save_as_checkpoint(client, job, outcome)):
                 _succeeds(lambda: _save_as_step(client, job, outcome))
@@ -141,6 +143,14 @@ def _insisted(client: Client, ending: Consume, error: JobboardError) -> Ending:
         return ending
     log.error("job %s goes to the trash, since its outcome is still refused: %s", job.uuid, error)
     return _trashed(ending, error)
+
+
+def _finalize_output(client: Client, ending: Consume) -> None:
+    """The next claim only delivers the outcome, and must not void what the task has emitted."""
+    if ending._emitted:
+        request = output.emit_request(client._cluster, ending.claim, ending._emitted, (), final=True)
+        _succeeds(lambda: client._transport.run(calls.send(client._cluster, request)))
+        ending._emitted = 0
 
 
 def _outcome(ending: Consume) -> dict[str, Any]:

@@ -118,7 +118,7 @@ class Process:
         #: The machine's last two counts while this process lived. An earlier kill says nothing about its end.
         self._kills_for_memory, self._counted = (_kills_for_memory(),) * 2, time.monotonic()
         self._dump = anonymous_file()
-        self._lifeline, self._held = os.pipe()
+        self._lifeline, self._lifeline_writer = os.pipe()
         supervisor = os.getpid() if (own := role()) is None else own.supervisor
         environment = command.environment | {
             _ROLE_VARIABLE: f"{name} {os.getpid()} {supervisor} {channel} {self._dump} {self._lifeline}",
@@ -196,7 +196,7 @@ class Process:
     def close(self) -> None:
         """Its programs live on."""
         _kill_group_when_closed(self._lifeline, 0)
-        for descriptor in (self._dump, self._lifeline, self._held):
+        for descriptor in (self._dump, self._lifeline, self._lifeline_writer):
             os.close(descriptor)
 
     def _relatives(self, spare_detached: bool) -> Iterator[int]:

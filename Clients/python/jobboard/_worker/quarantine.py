@@ -15,11 +15,11 @@ from jobboard.models import Job
 
 #: One lost claim is more often a failed machine or network.
 _SUSPICIOUS = 2
-#: Seconds that a worker holds other jobs back for all suspects together, and again during the run of the last one.
+#: Seconds that a worker keeps other jobs waiting for all suspects together, and again during the run of the last one.
 _BRIEF_LIMIT = 12
 #: The same for each suspect, once one is near the trash. Each lost claim after the second doubles it.
 _FIRST_LIMIT = 60
-#: Seconds without holding a job back after which both are forgotten: the time that was used, and who was near the trash.
+#: Seconds without a quarantine after which both are forgotten: the time that was used, and who was near the trash.
 _REST = 60
 
 
@@ -35,20 +35,21 @@ class Quarantine:
         self._until = math.inf
         #: The uuid of a suspect that has waited long enough.
         self._excused = ""
-        #: Seconds for which jobs were held back, for a suspect of any process.
-        self._held = 0.0
+        #: Seconds for which jobs were kept waiting, for a suspect of any process.
+        self._time_used = 0.0
         self._is_strict = False
         #: A brief quarantine has run out, so suspects may be running in any process.
         self._was_lenient = False
-        self._last_held = self._ticked = now
+        self._last_used = self._ticked = now
 
     def tick(self, turn: Turn, is_blocked: bool, now: float) -> None:
         """`is_blocked`: all running jobs wait for others, which could never run."""
         if self.turn is not Turn.SHARED:
-            self._held, self._last_held = self._held + now - self._ticked, now
-            self._was_lenient |= self._held >= _BRIEF_LIMIT and not self._is_strict
-        elif now - self._last_held > _REST:
-            self._held, self._is_strict = 0, False
+            self._time_used += now - self._ticked
+            self._last_used = now
+            self._was_lenient |= self._time_used >= _BRIEF_LIMIT and not self._is_strict
+        elif now - self._last_used > _REST:
+            self._time_used, self._is_strict = 0, False
         self.turn, self._ticked = turn, now
         if (job := self.suspect) is not None and (is_blocked or now > self._until):
             log.warning("%s %s has lost several claims, but can't have the worker to itself", job.name, job.uuid)
@@ -61,10 +62,12 @@ class Quarantine:
             if not self._is_strict:
                 effect = "suspects now run one at a time, which holds up other jobs; a higher max_lost_claims defers that"
                 log.warning("%s %s has lost %d claims; %s", job.name, job.uuid, job.lost_claims, effect)
-            self._is_strict, self._last_held = True, now
+            self._is_strict, self._last_used = True, now
 
     def is_needed_by(self, job: Job) -> bool:
-        return job.lost_claims >= _SUSPICIOUS and job.uuid != self._excused and (self._is_strict or self._held < _BRIEF_LIMIT)
+        if job.lost_claims < _SUSPICIOUS or job.uuid == self._excused:
+            return False
+        return self._is_strict or self._time_used < _BRIEF_LIMIT
 
     def longest_wait(self, job: Job) -> float:
         """How long the suspect keeps its claim before it starts. Without it, this process still gets its turn."""
@@ -77,7 +80,7 @@ class Quarantine:
         if self._is_strict:
             limit = _FIRST_LIMIT * 2 ** min(job.lost_claims - _SUSPICIOUS, 20)
         else:
-            limit = _BRIEF_LIMIT - (0 if is_starting else self._held)
+            limit = _BRIEF_LIMIT - (0 if is_starting else self._time_used)
         self.suspect, self._until = job, now + limit
         if self.turn is Turn.SHARED:
             self.turn = Turn.NEXT

@@ -9,7 +9,7 @@ import logging
 import math
 import threading
 import time
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import AsyncExitStack, ExitStack, suppress
 from types import CoroutineType, FunctionType
 from typing import TYPE_CHECKING, Any
@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 from jobboard import _convert, _integrations
 from jobboard._app import App
 from jobboard._context import Suspended
+from jobboard._core import failure_texts
 from jobboard._core.endings import Abandon, Consume, Ending
 from jobboard._core.running import running
 from jobboard._replay.final_errors import steps_behind
@@ -25,8 +26,8 @@ from jobboard._tasks import deadlines
 from jobboard._tasks.run_state import UNKNOWN_DELAY, in_thread
 from jobboard._worker import crashes, failures, once, outcomes, stacks, workflows
 from jobboard._worker.logs import log
+from jobboard._workflows import left_steps
 from jobboard._workflows.context import Context
-from jobboard._workflows.holds import HoldJob
 from jobboard.errors import Duplicate, InvalidArgument, NotFound, TooLarge
 
 if TYPE_CHECKING:
@@ -36,6 +37,8 @@ if TYPE_CHECKING:
 
 #: Asking takes as long as a short task does.
 _is_async = functools.lru_cache(1024)(inspect.iscoroutinefunction)
+#: Turns of the event loop in which a new asyncio task reaches its step, and a cancel ends one.
+_TURNS = 5
 
 
 class Run:
@@ -113,17 +116,44 @@ class Run:
             except BaseException as error:
                 for pause in self.context._steps.ending():
                     time.sleep(pause)
+                if (output := self.state.output) is not None:
+                    output.end()
                 return self._raised(error)
 
     def _looked(self, ending: Ending | None) -> Ending | None:
-        if workflows.may_have_taken_signals(self.context):
-            self.context._workflow.journal.refresh()
+        if (output := self.state.output) is not None:
+            output.end()
+        if workflows.has_unread_waits(self.context):
+            workflows.return_unread(self.context)
         return ending
 
     def _handled(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
         result = handler()
         # A plain decorator hides that a function is a coroutine.
-        return self._consumed(loop().wait(self._cancellably(result)) if isinstance(result, CoroutineType) else result)
+        if isinstance(result, CoroutineType):
+            result = loop().wait(self._cancellably(self._with_left_steps(result)))
+        elif self.context._is_workflow:
+            suspender = self.context._workflow.suspender
+            for pause in left_steps.awaiting(suspender, left_steps.ended(suspender)):
+                time.sleep(pause)
+        return self._consumed(result)
+
+    async def _with_left_steps(self, coroutine: Awaitable[Any]) -> Any:
+        result = await coroutine
+        await self._await_left_steps()
+        return result
+
+    async def _await_left_steps(self) -> None:
+        import asyncio
+
+        context = self.context
+        seen = left_steps.ended(context._workflow.suspender) if context._is_workflow else set()
+        for _ in range(_TURNS if len(self.state.tasks) > 1 else 0):
+            await asyncio.sleep(0)
+        # That ends the waits that it has left.
+        self.state.has_returned = True
+        for pause in left_steps.awaiting(context._workflow.suspender, seen) if context._is_workflow else ():
+            await asyncio.sleep(pause)
 
     async def acall(self) -> Ending:
         """Runs a coroutine function. The caller provides a fresh context."""
@@ -137,11 +167,15 @@ class Run:
         with _integrations.observing(self.job):
             try:
                 ending = await self._cancellably(self._acall(self._handler))
-                if workflows.may_have_taken_signals(self.context):
-                    await in_thread(self._looked, ending)
+                if (output := self.state.output) is not None:
+                    await output.aend()
+                if workflows.has_unread_waits(self.context):
+                    await in_thread(workflows.return_unread, self.context)
                 return self._succeeded(ending)
             except BaseException as error:
                 context = self.context
+                if (output := self.state.output) is not None:
+                    await output.aend()
                 has_requests = context._state.is_suspending and context._workflow.suspender.needs_several_requests
                 if has_requests or context._state.misfit or steps_behind(error):
                     return await in_thread(self._raised, error)
@@ -156,7 +190,10 @@ class Run:
                 else:
                     await stack.enter_async_context(manager)
             try:
-                ending = self._consumed(await handler())
+                result = await handler()
+                if self.context._is_workflow or len(self.state.tasks) > 1:
+                    await self._await_left_steps()
+                ending = self._consumed(result)
             finally:
                 self.state.has_returned = True
         self._check_not_suspending()
@@ -171,6 +208,8 @@ class Run:
             raise Suspended
         if self.state.fatal is not None:
             raise self.state.fatal
+        if self.job.steps:
+            self.context._workflow.check_end()
 
     def _managers(self) -> Iterator[Any]:
         for middleware in self._app._middleware_for(self.job):
@@ -228,21 +267,28 @@ class Run:
             reason = f"the step {deadline.step!r} has not returned {deadlines.STEP_CLEANUP:g} s after its timeout"
             if self.rules.at_most_once:
                 self.log_failure(cause := f"{stack}TimeoutError: {reason}")
-                return Abandon(self.job, failure=cause)
-            log.error("%s %s is held: %s:\n%s", self.job.name, self.job.uuid, reason, stack.rstrip())
-            return HoldJob(self.job, reason)
+                return Abandon(self.job, failure=failure_texts.of_stack(cause))
+            # It may have ended just now.
+            attempts = list(filter(None, [self.state.attempts.get(deadline.step)]))
+            self.report(f"{stack}TimeoutError: {reason}", f": {reason}, so its outcome is unknown:\n{stack.rstrip()}", attempts)
+            return workflows.unknown_outcome(self.state, attempts, "Timeout", reason, stack) if attempts else Abandon(self.job)
         cause = f"{stack}{outcomes.timeout_text(self.rules.timeout)}"
         workflows.note_timeout(self.context)
         self.log_failure(cause)
-        return Abandon(self.job, failure=cause, delay=self.delay(TimeoutError(cause)))
+        return Abandon(self.job, failure=failure_texts.of_stack(cause), delay=self.delay(TimeoutError(cause)))
 
     def log_failure(self, cause: str) -> None:
         """For a failure that the handler has not raised."""
+        self.report(cause, f" failed and {self.state.fate()}:\n{cause}")
+
+    def report(self, cause: str, text: str, attempts: Iterable[deadlines.Attempt] = ()) -> None:
+        """`text` follows the job in the log. `attempts`: those that have failed, if it isn't the run that has."""
 
         def write() -> None:
             running.set(self.context)
-            with _integrations.reporting(self.job, cause, max(time.monotonic() - self.began, 0)):
-                log.error("%s %s failed and %s:\n%s", self.job.name, self.job.uuid, self.state.fate(), cause)
+            steps = {name: failures + 1 for name, _, failures, _ in attempts}
+            with _integrations.reporting(self.job, cause, max(time.monotonic() - self.began, 0), steps):
+                log.error("%s %s%s", self.job.name, self.job.uuid, text)
 
         contextvars.Context().run(write)
 
@@ -280,8 +326,9 @@ class Run:
         if self.verdict is None and log.isEnabledFor(logging.DEBUG):
             log.debug("%s %s finished in %.3f s", self.job.name, self.job.uuid, time.monotonic() - self.began)
         ending = ending or Consume(self.job)
-        if warning := workflows.signal_warning(self.context):
-            ending._signal_warning = warning
+        workflows.note_lost_signals(self.context, ending)
+        if (output := self.state.output) is not None and output.has_open_values:
+            ending._emitted = output.total
         return ending
 
     def _raised(self, error: BaseException) -> Ending:

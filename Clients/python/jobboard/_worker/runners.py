@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from jobboard._worker.child import Supervision
     from jobboard._worker.loop import Loop
 
-#: Seconds that a process for one run gets to start, before a supervisor holds the timeout against it.
+#: Seconds that a process for one run gets to start, before a supervisor counts the timeout against it.
 _START = 10
 #: Seconds from which a blocked event loop is logged.
 _LONG_BLOCK = 10
@@ -134,9 +134,9 @@ class Runners:
         run: Run = work.run
         if run.state.deadline is not None and work.told_to_end == math.inf:
             self._follow_deadline(work)
-        holds_loop = self.loop is not None and self.loop.is_running(run.task)
-        holds_up_hook = workflows.holds_up_hook(run.context)
-        return Activity(run.began, run.is_alone, run.task is not None, holds_loop, run.state.waits > 0, holds_up_hook)
+        occupies_loop = self.loop is not None and self.loop.is_running(run.task)
+        delays_hook = workflows.delays_hook(run.context)
+        return Activity(run.began, run.is_alone, run.task is not None, occupies_loop, run.state.waits > 0, delays_hook)
 
     def _follow_deadline(self, work: Work) -> None:
         run: Run = work.run

@@ -16,7 +16,7 @@ from dataclasses import replace
 from typing import Any, NoReturn
 
 from jobboard._client import Client
-from jobboard._core import calls
+from jobboard._core import calls, failure_texts
 from jobboard._core.endings import Abandon
 from jobboard._worker import crashes, logs, outcomes, processes, workflows
 from jobboard._worker.actions import WorkerSettings
@@ -102,13 +102,13 @@ class SupervisedProcess:
     def _abandon_jobs(self, access: Access, verdict: Verdict, last: Snapshot, failure: str) -> None:
         """Closing the session returns all claims without a failure."""
         if verdict.cause is not None:
-            held = self._request(access, "PUT", self._ttl)["claims"]
+            owned = self._request(access, "PUT", self._ttl)["claims"]
             client = self._connect(access)
-            claims = {each["fence"]: Claim(each["board"], each["uuid"], access.who, each["fence"]) for each in held}
+            claims = {each["fence"]: Claim(each["board"], each["uuid"], access.who, each["fence"]) for each in owned}
             for claim in map(claims.__getitem__, verdict.suspects(last, claims)):
                 if claim.fence == verdict.culprit:
                     log.error("job %s failed:\n%s", claim.uuid, failure)
-                    client.finish([Abandon(claim, failure=failure)])
+                    client.finish([Abandon(claim, failure=failure_texts.of_stack(failure))])
                 else:
                     log.warning("job %s was in that process, and will run alone, unless it has at_most_once", claim.uuid)
                     client.finish([crashes.marked(client, crashes.Crashed(claim, verdict.cause, is_guilty=False))])

@@ -17,7 +17,7 @@ _LONG_RUN, _CHECK_INTERVAL = 0.25, 0.7
 _THREAD_CLEANUP, _COROUTINE_CLEANUP = 1.0, 5.0
 #: Seconds from which the process or its event loop counts as blocked, and slots that all wait for jobs as a deadlock.
 _BLOCKED, _DEADLOCK = 1.0, 2.0
-#: Seconds for which a step that has timed out may hold up its compensation, as one that is cancelled does in the cluster.
+#: Seconds for which a step that has timed out may delay its compensation, as one that is cancelled does in the cluster.
 _WIND_UP = 60
 
 
@@ -42,17 +42,17 @@ class Watch:
         coroutines = sum(activity.is_in_coroutine for activity in activities.values())
         is_jammed = is_blocked and any(work.is_async or activities[work].is_in_coroutine for work in activities.keys() - runs)
         # Otherwise giving up a run ends its process, and with that its thread.
-        stays_alive = not self._is_supervised or any(not activities[work].holds_up_hook for work in runs)
+        stays_alive = not self._is_supervised or any(not activities[work].delays_hook for work in runs)
         for work in runs:
             activity = activities[work]
-            # How long another coroutine may have held it up.
-            held_up = blocked if activity.is_in_coroutine and not activity.holds_loop and coroutines > 1 else 0
-            if self._is_supervised and (lost := max(stalled, held_up)) > _BLOCKED:
+            # How long another coroutine may have blocked it.
+            kept_waiting = blocked if activity.is_in_coroutine and not activity.occupies_loop and coroutines > 1 else 0
+            if self._is_supervised and (lost := max(stalled, kept_waiting)) > _BLOCKED:
                 work.is_delayed |= min(lost, now - activity.began) > work.timeout / 10
             if activity.is_isolated:
                 has_long_run |= now - work.claimed > _LONG_RUN and now < work.told_to_end
             elif now >= work.told_to_end:
-                if activity.holds_up_hook and stays_alive and now < _end_of_wind_up(work):
+                if activity.delays_hook and stays_alive and now < _end_of_wind_up(work):
                     continue
                 if now > self._end_of_cleanup(work, activity, blocked):
                     yield "forget", work
@@ -64,12 +64,12 @@ class Watch:
                 if work.is_delayed:
                     yield _suspect(work, "the task exceeded its timeout while its process or the event loop was blocked", now)
                 # A shorter block is over by the next look, or makes the run a delayed one.
-                elif not (self._is_supervised and 0.25 < held_up <= _BLOCKED):
+                elif not (self._is_supervised and 0.25 < kept_waiting <= _BLOCKED):
                     yield "time_out", work
             elif is_blocked and work.is_async and activity.began == math.inf and now - work.claimed > work.timeout:
                 # The cluster would fail it at its `max_run`, which counts from the claim.
                 yield end(work, Abandon(work.job), now)
-            elif is_jammed and activity.holds_loop:
+            elif is_jammed and activity.occupies_loop:
                 yield _suspect(work, "the task has blocked the event loop", now)
             elif is_jammed and (work.is_async or activity.is_in_coroutine):
                 yield end(work, Abandon(work.job), now)
@@ -104,7 +104,7 @@ def _earliest_end(work: Work, activity: Activity, blocked: float) -> float:
 
 
 def _end_of_wind_up(work: Work) -> float:
-    """After `max_run`, the cluster has ended the claim, and holds back `on_trash` itself."""
+    """After `max_run`, the cluster has ended the claim, and delays `on_trash` itself."""
     return min(work.told_to_end + _WIND_UP, work.claimed + (work.job.max_run or math.inf) + 1)
 
 

@@ -25,10 +25,10 @@ from jobboard._worker.actions import Action, Work, WorkerSettings
 from jobboard._worker.blame import State
 from jobboard._worker.check import Misfit, Source, find_misfits
 from jobboard._worker.core import MAX_CLAIMS, WorkerCore
-from jobboard._worker.errand import Errand
 from jobboard._worker.limits import Limits
 from jobboard._worker.names import listed
 from jobboard._worker.prefetch import UNSET, Unset
+from jobboard._worker.request_thread import RequestThread
 from jobboard._worker.run import Run
 from jobboard._worker.runners import Runners
 from jobboard._worker.turns import Turn
@@ -153,7 +153,7 @@ class WorkerLoop:
         self._is_due = threading.Condition(self._lock)
         self._runners = Runners(self._lock, self._finished, supervision)
         self._limits = Limits(self._client, only_rates=settings.prefetch is not None)
-        self._claims, self._reports, self._checks = (Errand(self._lock, self._fail) for _ in range(3))
+        self._claims, self._reports, self._checks = (RequestThread(self._lock, self._fail) for _ in range(3))
         self._measure = supervision.measure if supervision is not None and settings.memory != math.inf else None
         self._is_registered = False
 
@@ -167,8 +167,8 @@ class WorkerLoop:
         finally:
             with self._lock:
                 core.is_over = True
-                for errand in (self._claims, self._reports, self._checks):
-                    errand.put(None)
+                for thread in (self._claims, self._reports, self._checks):
+                    thread.put(None)
                 # A handler that returns from now on may leave threads and programs behind.
                 unended = [work.run for work in (*core.stuck, *core.running.values())]
                 for work in core.running.values():

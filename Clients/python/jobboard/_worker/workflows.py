@@ -10,13 +10,20 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 
 from jobboard._client import Client
-from jobboard._core import workflows
+from jobboard._core import values, workflows
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Consume, Ending
+from jobboard._core.steps import NewStep
 from jobboard._replay.final_errors import steps_behind
+from jobboard._replay.history import MARK, lacks_mark
+from jobboard._replay.room import Room
+from jobboard._tasks.deadlines import Attempt
+from jobboard._tasks.run_state import RunState
 from jobboard._worker.logs import log
+from jobboard._workflows import step_errors
 from jobboard._workflows.context import Context
-from jobboard.errors import ClaimLost, JobboardError
+from jobboard._workflows.journal import new_step
+from jobboard.errors import ClaimLost, JobboardError, JobFailed
 from jobboard.models import Claim, Job, JobLink
 
 _LOOP_ADVICE = "a loop keeps its signals with continue_with"
@@ -29,6 +36,22 @@ def report_unhandled(context: Context, error: BaseException) -> None:
         # The ending meets the same refusal.
         with suppress(JobboardError):
             context._state.insist(lambda: client._transport.run(workflows.record_unhandled(client._cluster, context.job, names)))
+
+
+def unknown_outcome(state: RunState, attempts: Iterable[Attempt], kind: str, reason: str, stack: str) -> Ending:
+    """Ends a run whose steps will not return. Each has failed once, and a later run goes on from that record."""
+    job, message = state.job, f"outcome unknown: {reason}"
+    steps: dict[str, NewStep] = {}
+    error = step_errors.with_stack({"type": kind, "message": message}, stack, Room(job, len(job.steps)).used)
+    for name, sleep, failures, rules in attempts:
+        if sleep is None:
+            steps[name] = new_step(name, "failed", error)
+        else:
+            cause = TimeoutError(message) if kind == "Timeout" else JobFailed(message)
+            delay = 0 if "sleep" in state.skipped else (rules or state.rules).delay(failures, cause)
+            steps[sleep] = step_errors.attempt(sleep, name, error, values.milliseconds(delay, "backoff"))
+    mark = [NewStep(MARK, True)] if lacks_mark(job) else []
+    return workflows.Suspend(job, list(steps), [*mark, *steps.values()], needs_all=False)
 
 
 def note_timeout(context: Context) -> None:
@@ -52,24 +75,30 @@ def note_timeout(context: Context) -> None:
             threading.Thread(target=read_callers, name="jobboard-worker", daemon=True).start()
 
 
-def holds_up_hook(context: Context) -> bool:
+def delays_hook(context: Context) -> bool:
     """Whether reporting a timeout now could start an `on_trash` job beside a step, also through a retry or a cancel."""
     is_in_step = bool(context._state.threads or context._steps.open())
     return context._state.has_timed_out and (context._state.has_hook_above or (is_in_step and bool(context.job.on_trash)))
 
 
-def may_have_taken_signals(context: Context) -> bool:
-    """Whether a wait that the task has left is still pending, as far as the run knows."""
-    if not (context.job.steps or context._is_workflow):
-        return False
-    history = context._workflow.journal.history
-    return bool(history.order.pending) and not history.order.pending.isdisjoint(history.unread())
+def has_unread_waits(context: Context) -> bool:
+    """Whether the task has left a wait for a signal."""
+    return bool(context.job.steps or context._is_workflow) and bool(context._workflow.journal.history.unread())
 
 
-def signal_warning(context: Context) -> str:
-    """For a run that completes its job. Empty if it knows of no signal that it loses."""
+def return_unread(context: Context) -> None:
+    """Before a consume. It unwinds the run if the job must be held instead."""
+    journal = context._workflow.journal
+    if not journal.history.order.pending.isdisjoint(journal.history.unread()):
+        journal.refresh()
+        context._workflow.check_end()
+    journal.return_unread()
+
+
+def note_lost_signals(context: Context, ending: Ending) -> None:
+    """Prepares the warning for a run that completes its job."""
     if not (context.job.signals or context.job.steps or context._is_workflow):
-        return ""
+        return
     history, problems = context._workflow.journal.history, []
     if history.inbox:
         problems.append(f"{_listed(each.name for each in history.inbox)} stayed in its inbox; {_LOOP_ADVICE}")
@@ -77,7 +106,8 @@ def signal_warning(context: Context) -> str:
     if steps:
         advice = "the losers of first take none, and continue_with gives them back"
         problems.append(f"{_listed(step.signal or '' for step in steps)} went to a wait that the task had left; {advice}")
-    return "; ".join(problems)
+        ending._has_left_signals = any(step.name not in context._workflow.journal.returned for step in steps)
+    ending._signal_warning = "; ".join(problems)
 
 
 def _listed(names: Iterable[str]) -> str:
@@ -85,13 +115,15 @@ def _listed(names: Iterable[str]) -> str:
 
 
 def warn_of_signals(ending: Ending) -> None:
-    """After it has succeeded."""
+    """After it has succeeded. The inbox may have gone to a successor, which only the answer of an exchange shows."""
+    if ending._lost_signals == 0 and not ending._has_left_signals:
+        return
     problem = ending._signal_warning or f"{ending._lost_signals} stayed in its inbox; {_LOOP_ADVICE}"
     log.warning("job %s is complete, but signals were not received: %s", ending.claim.uuid, problem)
 
 
 class WindUps:
-    """The cluster holds back a cancelled job's `on_trash` and its restore until it hears that the run has ended."""
+    """The cluster delays a cancelled job's `on_trash` and its restore until it hears that the run has ended."""
 
     def __init__(self, client: Client, ended: Iterable[Claim] = ()) -> None:
         self._client = client

@@ -19,14 +19,14 @@ _thread_call: ContextVar[tuple[threading.Thread | None, object]] = ContextVar("j
 
 def _call_in(thread: threading.Thread) -> object:
     """A pool's call that was given a copy of the run's context is a branch. Without one, only its thread is known."""
-    if running.get() is None or getattr(sys.flags, "thread_inherit_context", False):
+    if running.get() is None:
         return None
     if _thread_call.get()[0] is not thread:
         _thread_call.set((thread, object()))
     return _thread_call.get()[1]
 
 
-def _running_loop() -> Any:
+def running_loop() -> Any:
     # A task in threads must not pay for importing asyncio.
     find = getattr(sys.modules.get("asyncio.events"), "_get_running_loop", None)
     return find and find()
@@ -49,7 +49,7 @@ class Branches:
 
     def current(self) -> Branch:
         key: object
-        if (loop := _running_loop()) is not None:
+        if (loop := running_loop()) is not None:
             key = sys.modules["asyncio"].current_task(loop)
         elif (key := threading.current_thread()) is not self.handler:
             self.threads.add(threading.current_thread())
@@ -61,6 +61,10 @@ class Branches:
             branch = self._known[key] = Branch(is_coroutine=loop is not None, is_handler=is_handler, is_one_branch=is_one_branch)
         return branch
 
+    def of_thread(self) -> Branch | None:
+        """`current` for a thread other than the handler's, if that has asked for a step."""
+        return self._known.get(_call_in(thread := threading.current_thread()) or thread)
+
     def tasks(self, loop: Any) -> set[Any]:
         """A task that has started its own event loop has that to itself. Call it in that loop."""
         if (some := next(iter(self._tasks), None)) and some.get_loop() is loop:
@@ -71,7 +75,7 @@ class Branches:
     def has_company(self, branch: Branch) -> bool:
         """Whether other branches may ask at the same time as this one, which must be the caller."""
         if branch.is_coroutine:
-            return len(self.tasks(_running_loop())) > 1
+            return len(self.tasks(running_loop())) > 1
         return not branch.is_handler or len(self.threads) > 1
 
     def possible_threads(self) -> set[threading.Thread]:

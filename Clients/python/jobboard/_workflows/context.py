@@ -8,21 +8,23 @@ from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, NoReturn, ParamSpec, TypeVar, overload
 
 from jobboard._client import Client, Session
-from jobboard._core import values
+from jobboard._core import output, values
 from jobboard._core.posts import NewJob
 from jobboard._core.running import running
 from jobboard._members import Member
 from jobboard._replay.history import copied
 from jobboard._rules import Exceptions, StepOptions
-from jobboard._tasks.checkpoint import VALUE, warn_of_transaction
+from jobboard._tasks.checkpoint import VALUE
 from jobboard._tasks.follow_ups import Postable, add_follow_up
 from jobboard._tasks.lazy import Lazy
 from jobboard._tasks.parents import Parents
 from jobboard._tasks.run_state import RunState, in_thread
+from jobboard._workflows import emitting
+from jobboard._workflows.answering import NextRequest, Request
 from jobboard._workflows.journal import Journal
 from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.requests import Requests
-from jobboard._workflows.running_step import current_step, note_seen_loss, running_step
+from jobboard._workflows.running_step import note_seen_loss, running_step
 from jobboard._workflows.workflow import Workflow
 from jobboard.errors import InvalidArgument
 from jobboard.models import Job
@@ -94,7 +96,7 @@ class Context:
         return is_lost or self._is_step_late()
 
     def _is_step_late(self) -> bool:
-        return (step := current_step(self._state)) is not None and step.note_if_late()
+        return (step := running_step.get()) is not None and step.note_if_late()
 
     def _check_post(self, what: str) -> None:
         if running_step.get() is None:
@@ -132,6 +134,32 @@ class Context:
         async with self._steps:
             return (await self._workflow.waiting.await_(Requests.signal, name, signal, timeout, until))[0]
 
+    def next_request(
+        self, name: str, timeout: values.Duration | None = None, *, until: values.Time | None = None
+    ) -> Request | None:
+        """`wait_for` for a signal that `ask` has sent, or a plain one. Returns None after `timeout` or at `until`.
+
+        If the job ends or continues without answering a request that it has taken, the asker gets `Unanswered`.
+        """
+        call = NextRequest(self._workflow, name)
+        try:
+            self._workflow.waiting.wait(call.ask, name, timeout, until)
+        except TimeoutError:
+            return None
+        return call.taken()
+
+    async def anext_request(
+        self, name: str, timeout: values.Duration | None = None, *, until: values.Time | None = None
+    ) -> Request | None:
+        """`next_request` for coroutines."""
+        call = NextRequest(self._workflow, name)
+        async with self._steps:
+            try:
+                await self._workflow.waiting.await_(call.ask, name, timeout, until)
+            except TimeoutError:
+                return None
+        return call.taken()
+
     def call(self, name: str, job: NewJob, *, detach: bool = False) -> Any:
         """Posts a child, as in `call("label", print_label.job(7))`, and suspends this job until it has the child's result.
 
@@ -140,6 +168,9 @@ class Context:
 
         A child goes to the board where `Task.post` would send it. If a quota, a pause or a busy or read-only cluster refuses it,
         this job tries again a few seconds later, without a failure. Each call of a run needs its own name.
+
+        If a later run calls another task, or changes an argument, the job is held. It may add or drop arguments. A value from a
+        model's `default_factory` doesn't count, unless it is a list or an object.
 
         A job with over 200 steps first waits up to 1 s for the child, as long as resuming would take. That needs a free
         slot in the worker, and a task without `timeout`, `max_run` or `isolated`.
@@ -157,7 +188,7 @@ class Context:
         When all have ended, it returns their results in order, or raises for the first that has failed.
 
         Children that don't fit a quota together are called in parts. A later run may pass the jobs in another order, as from
-        a set. One whose name or details have changed gets the result at its position, with a warning.
+        a set. Each must fit a recorded child, as for `call`.
         """
         jobs = values.one_or_many(jobs)
         return self._workflow.loaded(jobs, self._workflow.waiting.wait(Requests.children, name, jobs, detach))
@@ -202,6 +233,8 @@ class Context:
 
         A result that was recorded before one that this run has asked for doesn't count, since it may be from a step inside that.
         So ask for the version before any `step` that you have added while old jobs exist.
+
+        Code without the call, as after a rollback, must ask for the steps of the job's path. Otherwise the job is held.
         """
         return self._workflow.version(name)
 
@@ -215,9 +248,41 @@ class Context:
         """Increases with every claim. Pass it to the systems you write to, so that they can refuse an earlier owner."""
         return self.job.fence or 0
 
+    @property
+    def is_replaying(self) -> bool:
+        """True until this run reaches the steps that earlier ones have finished or tried, or begins new work. Never in a step.
+
+        Meanwhile it reports no progress and no lines to a `LogHandler`. Check it before logs or metrics of your own.
+        """
+        if not self.job.steps or running_step.get() is not None:
+            return False
+        return (journal := self._workflow.journal).apply(journal.replay.catching_up.is_replaying)
+
+    def emit(self, topic: str, value: Any) -> None:
+        """Adds up to 64 KiB of JSON to the job's output, for `JobHandle.follow`. It never blocks, so coroutines use it too.
+
+        A topic is a name of up to 255 bytes that doesn't begin with `$`. Values reach the cluster before the step, suspension or
+        end that follows them. A job keeps its last 4 MiB, and readers are told of what was dropped.
+
+        If a step fails, or a run ends before its next step, wait or checkpoint, readers are told that those values are void.
+        Outside steps, a later run skips as many values of each topic as earlier runs have emitted, so emit the same ones there.
+
+        Give a thread the context of its step or branch, with `contextvars.copy_context().run`. Without it, a thread's values
+        belong to the only open step if there is one, and parallel threads may repeat or miss a value after a crash.
+        """
+        self._emit(output.checked_topic(topic), output.encoded(value))
+
+    def _emit(self, topic: str, text: bytes) -> None:
+        emitting.emit(self._state, self._workflow if self._is_workflow else None, topic, text)
+
     def progress(self, value: Any) -> None:
-        """Records up to 1 KiB of JSON. If this run ends early, the next one finds it in `job.last_progress`."""
-        self._state.client.extend(self.job, progress=value)
+        """Records up to 1 KiB of JSON, unless the run is replaying or being suspended.
+
+        Once this run has ended, as by a suspension, readers and the next run find it in `job.last_progress`.
+        """
+        self._steps.check_storing()
+        if not (self.is_replaying or (self._state.is_suspending and running_step.get() is None)):
+            self._state.client.extend(self.job, progress=value)
 
     async def aprogress(self, value: Any) -> None:
         """`progress` for coroutines."""
@@ -232,8 +297,13 @@ class Context:
         """Stores up to 64 KiB of JSON with the job until it is complete. Raises `ClaimLost` if this run no longer owns it."""
         if value is None:
             raise InvalidArgument("a checkpoint can't be None; to start over, save an empty value such as {}")
+        self._steps.check_storing()
+        self._state.check_transaction("the checkpoint", "save it after the atomic() block")
+        # Only a retry would get the changed keys.
+        values.refuse_changed_keys(value, values.encode(value, "the checkpoint"), "the checkpoint")
+        if self._state.output is not None:
+            self._state.output.finalize()
         self._state.checkpoint.save(VALUE, copied(value, "the checkpoint"))
-        warn_of_transaction(self.job)
 
     async def asave_checkpoint(self, value: Any) -> None:
         """`save_checkpoint` for coroutines."""
@@ -252,7 +322,8 @@ class Context:
         """Calls the function and stores its result with the job. A later run gets that result without the call.
 
         The result comes back as JSON would give it, or converted to `returns`. With `convert`, the default for that is
-        the function's return annotation, which a lambda lacks.
+        the function's return annotation, which a lambda lacks. A `JobHandle` or `Job` in it comes back as a `JobHandle`, and
+        the result of Django's `enqueue` or Celery's `delay` as its id.
 
         A function that fails is retried by the `StepOptions`. Its last error is recorded, and this run and all later ones get
         `StepFailed`, without a cause, so `stand_in` has no effect. `Reject` is a last error, and so is one of `keep_on`; `Retry`
@@ -263,12 +334,15 @@ class Context:
         one is running when the job is cancelled, `on_trash` waits up to 60 s, and sees its result. This needs a function that the
         cancel doesn't interrupt. After a restore, that step runs again.
 
+        An attempt that still runs 60 s after its timeout, or whose isolated process dies, has failed with the type `Timeout` or
+        `Crashed`, and a message that starts with "outcome unknown". A step inside Django's `atomic()` is refused.
+
         A result has up to 1 MiB. If the job has no room for another step, the step is refused before its function runs. A result
         that can't be stored trashes the job, and a restore doesn't repeat that step unless you rename it or pass `from_step`.
 
         Steps can run concurrently, in threads or under `gather`. If the task raises an exception, no further step starts, and the
         job stays claimed until the open ones have ended. Coroutines among them are cancelled after 60 s, or when the claim ends;
-        only a `timeout` limits the wait for threads. A task that returns normally must wait for its steps itself.
+        only a `timeout` limits the wait for threads. If it returns, its job waits for the open steps, and gets their errors.
         """
         result: _T = self._workflow.step(name, function, returns, keep_on, options)
         return result
@@ -309,8 +383,8 @@ class Context:
         An invalid follow-up trashes this job, as do more than 4,096 or 4 MiB. To make one wait for another, give that a `uuid`.
         If `task` isn't a task, the call raises `AttributeError`, which is an ordinary failure.
 
-        A task that names another board is refused, and if its app's board is another, the worker warns. To reach that board, call
-        `Task.post` in a step, or `call` the task as a child.
+        A task that names another board is refused. If its app's board is another, the worker warns, or refuses a task that its
+        own app lacks. To reach that board, call `Task.post` in a step, or `call` the task as a child.
 
         The job fails if its follow-ups are refused for now: by a quota, a key's holder, an unknown dependency or a read-only
         cluster. The next attempt submits the saved result and follow-ups without running the task. To trash the job at once for a
@@ -321,14 +395,17 @@ class Context:
         saves them as a step at once, if they fit, when it holds 63 outcomes or the job's group has a limit of running jobs.
         In such a group the job then waits on the board, and counts no failure for as long as the worker would have kept it.
         """
-        if (step := current_step(self._state)) is not None:
+        if (step := running_step.get()) is not None:
             problem = f"a follow-up in the step {step.name!r} would be lost when a run skips it; post it after"
             raise self._state.finals.mark(InvalidArgument(problem))
         add_follow_up(self._state, self.follow_ups, task, args, kwargs)
 
 
 def current() -> Context:
-    """The context of the job that this thread or coroutine is running."""
+    """The context of the job that this thread or coroutine is running.
+
+    No thread inherits it, not even in free-threaded Python. Pass it on, or use `contextvars.copy_context().run`.
+    """
     if not isinstance(context := running.get(), Context):
         raise RuntimeError("jobboard.current() only works inside a task that a worker runs")
     return context

@@ -10,10 +10,11 @@ from typing import Any
 
 from jobboard._core import values, workflows
 from jobboard._core.calls import TRANSIENT, Call, T, log
-from jobboard._core.steps import NewStep
+from jobboard._core.steps import NewStep, batches
 from jobboard._replay.branch import Branch
 from jobboard._replay.final_errors import is_refusal
 from jobboard._replay.history import INTERNAL, MARK, NewWait, lacks_mark
+from jobboard._replay.marks import CALLS, EMITTED, Mark
 from jobboard._replay.mismatches import reason_of
 from jobboard._replay.notice import Notice
 from jobboard._replay.replay import Replay
@@ -22,12 +23,15 @@ from jobboard._rules import warn_of_refusal
 from jobboard._tasks.run_state import RunState
 from jobboard._workflows import recorder
 from jobboard._workflows.branches import Branches
-from jobboard._workflows.news import News
-from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, QuotaExceeded
+from jobboard._workflows.step_reader import StepReader
+from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, QuotaExceeded, TooLarge
 from jobboard.models import Step
 
 
 class Journal:
+    #: The waits whose signals have gone back to the inbox.
+    returned: Sequence[str] = ()
+
     def __init__(self, state: RunState) -> None:
         self._state = state
         self.job = state.job
@@ -35,7 +39,7 @@ class Journal:
         self.replay = Replay(state.job, state.checkpoint.members)
         self.history = self.replay.history
         self._lacks_mark = lacks_mark(state.job)
-        self._news = News(state, self.history)
+        self._reader = StepReader(state, self.history)
         #: When the task asked for its first step, by the monotonic clock.
         self.began = time.monotonic()
         #: The seconds from then until the first new step.
@@ -73,9 +77,26 @@ class Journal:
         if self.replay.later is not None and branches.is_alone(branch):
             self.apply(self.replay.later.note_alone)
 
+    def note_given(self, names: list[str], branches: Branches, branch: Branch) -> None:
+        """Before a branch gets the outcomes of these steps."""
+        catching_up = self.replay.catching_up
+        is_alone = not catching_up.is_over and (not branches.has_company(branch) or branches.is_alone(branch))
+        catching_up.note_given(names, branch, is_alone)
+
+    def _flush(self) -> None:
+        """Before a record, which makes the values before it final or void."""
+        if (output := self._state.output) is not None:
+            output.flush()
+
     def _run(self, call: Callable[[], Call[T]], *, needs_room: bool = True) -> T:
+        self._flush()
         result: T = self._state.insist(lambda: self.client._transport.run(call()), needs_room=needs_room)
         return result
+
+    @property
+    def used_bytes(self) -> int:
+        with self.lock:
+            return self.history.room.used
 
     @property
     def is_mark_urgent(self) -> bool:
@@ -92,6 +113,8 @@ class Journal:
         self.replay_time = self.replay_time or time.monotonic() - self.began
         if self.is_mark_urgent:
             self.record_mark()
+        if (output := self._state.output) is not None and (counts := output.take_mark()) is not None:
+            self.apply(self.history.room.add, f"{EMITTED}{len(self.history.steps)}", counts)
 
     def admit_result(self, name: str) -> None:
         """Raises what would keep a result from being stored."""
@@ -101,6 +124,7 @@ class Journal:
     def admit_wait(self, wait: Wait) -> None:
         """Checks the wait's new steps, and records them if a signal has come with the claim."""
         self._end_replay()
+        self.replay.catching_up.is_over = True
         if self.apply(self.replay.admit, wait):
             self.record_waits(wait.new, is_race=wait.kind == "race", needs_room=True)
 
@@ -127,6 +151,22 @@ class Journal:
             self._state.has_met_loss = True
             raise
 
+    def record_marks(self, marks: list[Mark], *, needs_room: bool = True) -> None:
+        """In requests of their own."""
+        for batch in batches(with_marks(marks, []), self.job.board) if marks else ():
+            # The cluster also counts what it keeps for `on_trash`. The work may still fit.
+            with suppress(TooLarge):
+                self.record(batch, needs_room=needs_room)
+        self.apply(self.history.marks.note, marks)
+
+    def mark_as_inner(self, name: str) -> None:
+        """Before a version or an error inside a step is recorded."""
+        self.record_marks(self.apply(self.replay.marks_of_inner, name))
+
+    def can_carry(self, marks: list[Mark], steps: list[NewStep], is_race: bool) -> bool:
+        """Whether the marks can go into the request for these steps."""
+        return not marks or not (is_race or len(list(batches(with_marks(marks, steps), self.job.board))) > 1)
+
     def record_handled(self) -> None:
         """Before the run begins a step that may make up for an error."""
         if names := list(self.history.raised):
@@ -138,6 +178,7 @@ class Journal:
         new = new_step(name, state, value)._with_duration(duration)
         if state == "failed":
             self.record_mark()
+        self._flush()
         if not (recorder.is_shared(new) and recorder.record(self.client, self.job, new)):
             self._record_alone(new, state)
         self.note(new, state)
@@ -167,9 +208,13 @@ class Journal:
 
     def record_waits(self, waits: list[NewWait], *, is_race: bool, needs_room: bool = False) -> None:
         with self._waits_lock:
+            steps = [each.step for each in waits]
+            if not self.can_carry(marks := self.apply(self.replay.marks_before_waits, waits), steps, is_race):
+                self.record_marks(marks, needs_room=needs_room)
+                marks = []
             self.apply(self.history.note_sending, waits)
             try:
-                self.record([each.step for each in waits], is_race=is_race, needs_room=needs_room)
+                self.record(with_marks(marks, steps), is_race=is_race, needs_room=needs_room)
             except JobboardError:
                 self.apply(self.history.note_refusal, waits)
                 raise
@@ -177,7 +222,17 @@ class Journal:
                 self._state.note_progress()
             with self.lock:
                 self.history.note_handled(name for each in waits for name in each.step._handled)
+                self.history.marks.note(marks)
                 self.history.note_waits(waits, is_race=is_race)
+
+    def return_unread(self) -> None:
+        """Before a consume. A signal that a wait has taken in vain goes back to the inbox, and from there to any successor."""
+        with self._waits_lock:
+            if names := self.apply(self.replay.unread_at_end):
+                # A cluster before format 7 refuses it, and has no successors. The consume meets any other error too.
+                with suppress(JobboardError):
+                    self._run(lambda: workflows.record_unread(self.client._cluster, self.job, names))
+                    self.returned = names
 
     def refresh(self) -> bool:
         """Reads which steps have been settled. Returns False if the cluster can't be reached."""
@@ -185,7 +240,7 @@ class Journal:
         with self._waits_lock:
             recorded = [name for name in list(history.order.unplaced) if name in history.steps]
             try:
-                for step in self._news.settled_steps():
+                for step in self._reader.settled_steps():
                     self.apply(history.note_settled, step)
             except TRANSIENT:
                 if not self._state.is_lost:
@@ -203,7 +258,7 @@ class Journal:
         """Reads the results of children that the wait's steps only refer to."""
         for name in wait.deciding:
             if self.history.steps[name].referenced:
-                self._read_from(self._news.offsets[name])
+                self._read_from(self._reader.offsets[name])
 
     def _read_from(self, offset: int) -> None:
         page = self._run(lambda: workflows.steps_page(self.client._cluster, self.job, str(offset)))
@@ -211,7 +266,13 @@ class Journal:
             self.apply(self.history.note_referenced, step)
 
 
+def with_marks(marks: Sequence[Mark], steps: list[NewStep]) -> list[NewStep]:
+    """Fingerprints follow their children, so that a restore which drops those drops them too."""
+    before = [NewStep(*mark) for mark in marks if not mark.name.startswith(CALLS)]
+    return [*before, *steps, *(NewStep(*mark) for mark in marks if mark.name.startswith(CALLS))]
+
+
 def new_step(name: str, state: str, value: Any) -> NewStep:
     if state == "failed":
         return NewStep._of(name, "error", {}, value=values.encode(value))
-    return NewStep.unstored(name) if state == "unstored" else NewStep(name, value)
+    return NewStep.unstored(name) if state == "unstored" else NewStep._result(name, value)

@@ -10,8 +10,9 @@ from collections.abc import Iterator
 
 from jobboard._context import Suspended
 from jobboard._core.calls import log
+from jobboard._core.running import running
 from jobboard._tasks.run_state import RunState
-from jobboard._workflows.running_step import current_step
+from jobboard._workflows.running_step import running_step
 from jobboard._workflows.step import StepCall
 
 #: Seconds after a run's failure at which its open `astep`s are cancelled. They may be waiting for the part that has failed.
@@ -30,6 +31,14 @@ class OpenSteps:
         self._state = state
         #: The last call of each step that this run has begun.
         self.calls: dict[str, StepCall] = {}
+        self._racers: set[object] = set()
+
+    def is_racing(self, task: object) -> bool:
+        """Whether an asyncio task has been seen under `asyncio.wait` or `as_completed`, whose losers are left on purpose."""
+        for callback, _ in getattr(task, "_callbacks", None) or ():
+            if getattr(callback, "__name__", None) in ("_on_completion", "_handle_completion"):
+                self._racers.add(task)
+        return task in self._racers
 
     def open(self) -> list[StepCall]:
         return [step for step in list(self.calls.values()) if step.is_open]
@@ -40,11 +49,17 @@ class OpenSteps:
     async def __aexit__(self, _: object, error: BaseException | None, __: object) -> None:
         """Keeps `Suspended` from a coroutine until the open steps have ended, since a `TaskGroup` cancels them."""
         state = self._state
-        if isinstance(error, Suspended) and current_step(state) is None:
+        if isinstance(error, Suspended) and running_step.get() is None:
             import asyncio
 
             while self.is_any_awaited() and not state.is_lost:
                 await asyncio.sleep(0.01)
+
+    def check_storing(self) -> None:
+        """Before progress or a checkpoint. What a task makes of being unwound must not reach the next run."""
+        # Open steps go on, also in threads without their context.
+        if self._state.is_suspending and running_step.get() is None and not (running.get() is None and self.open()):
+            raise Suspended
 
     def is_recording(self) -> bool:
         """Whether the result of a coroutine that was cancelled is on its way."""

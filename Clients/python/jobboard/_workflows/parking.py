@@ -1,8 +1,11 @@
-"""Coroutines that wait for steps.
+"""Wakes a workflow's coroutines in the order in which their steps were settled, so that every run takes the same path.
 
-If `asyncio.wait` returns the first of two sleeps, a later run finds both settled, and must still see the same one end first. So
-coroutines get their steps one at a time, in the order of settling, and each when the branches have done all that the previous one
-allows. The run is suspended only when none of its branches can go on.
+If `asyncio.wait` returns the first of two sleeps, a later run finds both settled, and must still see the same one end first. So a
+coroutine that waits for a step is *parked* on a future. `Parking._look` wakes one at a time, and lets the event loop run all that
+follows from it before waking the next. The run is suspended only when none of its branches can go on.
+
+A *branch* is a task or thread of the run (`branches.py`). A step's *place* is its index in the order of settling
+(`_replay/order.py`). A *gap* is a settled step that no branch has asked for yet, although one with a later place is wanted.
 """
 
 from __future__ import annotations
@@ -24,9 +27,9 @@ from jobboard._workflows.suspender import Suspender
 
 #: Seconds that a branch may spend between steps. After that it is taken for a background task, which never ends.
 _BRANCH_TIMEOUT = 2
-#: Seconds that a run waits in all for such branches to ask for earlier steps. The code may no longer have those.
+#: Total seconds that a run waits for busy branches to fill gaps. Changed code may never ask for those steps.
 _GAP_TIMEOUT = 1
-#: The bounds of the seconds between two looks.
+#: The bounds of the seconds between two calls of `_look`.
 _SHORTEST_PAUSE = 0.001
 _LONGEST_PAUSE = 0.02
 #: Seconds until a poll that has failed is repeated.
@@ -37,8 +40,8 @@ _TURNS = 3
 _MAX_TURNS = 100
 
 
-def _excuse(task: asyncio.Task[Any]) -> None:
-    """A task's parent may be unwound before it awaits the task, and asyncio would log that as an error."""
+def _retrieve_exception(task: asyncio.Task[Any]) -> None:
+    """A suspension may unwind a task's parent before it awaits the task. asyncio would log the unread exception."""
     if not task.cancelled():
         task.exception()
 
@@ -50,7 +53,7 @@ class _Parked(asyncio.Future[None]):
 
 
 class Parking:
-    """For one run in one event loop."""
+    """The parked coroutines of one run in one event loop."""
 
     def __init__(self, run: Suspender) -> None:
         self._run = run
@@ -63,25 +66,26 @@ class Parking:
         self._unsettled: dict[str, list[_Parked]] = {}
         #: A heap of the coroutines whose steps all have their places, by the last place.
         self._ready: list[tuple[int, int, _Parked]] = []
-        #: The coroutines in `replayed`, each with its `by_all`.
+        #: The coroutines that wait in `replayed` for the others to catch up, each with its argument `by_all`.
         self._behind: dict[_Parked, bool] = {}
-        #: The coroutines in `passed`, each with its gate.
+        #: The coroutines that wait in `passed`, each with its `Gate` (`_replay/wait.py`).
         self._gated: dict[_Parked, Wait] = {}
         self._arrivals = itertools.count()
-        #: The first place in the order that has not been looked at.
-        self._followed = len(self._order.names)
-        #: The first place that has not had its turn.
-        self._passed = 0
+        #: The first place that `_note_new_places` has not seen.
+        self._first_unseen = len(self._order.names)
+        #: The place after the last one whose coroutine was woken.
+        self._next_place = 0
         self._next_look: asyncio.Handle | None = None
         self._is_polling = False
         self._retry_at = 0.0
-        self._turns = self._calm = 0
-        #: When the last look was, if it waited for a branch to ask; and the seconds left for that.
+        #: Turns of the event loop spent waiting for it to become calm, and those in which the run was stuck.
+        self._turns = self._stuck_turns = 0
+        #: When `_look` last waited for a gap to be filled, if it still does; and what is left of `_GAP_TIMEOUT`.
         self._gap_seen: float | None = None
         self._gap_time: float = _GAP_TIMEOUT
 
     async def turn_of(self, what: Wait | str) -> None:
-        """Returns when a wait or the step with this name is settled, and it is its turn. It may raise `Suspended` instead."""
+        """Returns when the wait or named step is settled, and earlier steps have had their turns. May raise `Suspended`."""
         order = self._order
         journal = self._run.journal
         future = _Parked(loop=self._loop)
@@ -110,7 +114,7 @@ class Parking:
 
     @property
     def is_replaying(self) -> bool:
-        return self._passed < self._order.claimed
+        return self._next_place < self._order.claimed
 
     @property
     def has_deferred(self) -> bool:
@@ -118,7 +122,7 @@ class Parking:
         return any(self._behind.values())
 
     async def replayed(self, *, by_all: bool = False) -> None:
-        """Returns when the other branches have got their recorded steps. `by_all`: also those that are slow to ask."""
+        """Returns when the other branches have got their recorded steps. `by_all`: also wait for branches that are slow."""
         self._behind[future := _Parked(loop=self._loop)] = by_all
         try:
             await self._park(future)
@@ -152,6 +156,7 @@ class Parking:
             self._next_look = self._loop.call_soon(self._look, context=contextvars.Context())
 
     def _look(self) -> None:
+        """Wakes the next coroutine, suspends the run, or polls the cluster. It repeats while any coroutine is parked."""
         run = self._run
         now = time.monotonic()
         self._next_look = None
@@ -159,11 +164,11 @@ class Parking:
             return None
         if run.state.is_suspending or run.state.has_returned:
             return self._unwind()
-        self._follow()
+        self._note_new_places()
         for future, gate in self._gated.items():
             if not (future.done() or gate.pending):
                 future.set_result(None)
-        if self._is_held():
+        if self._is_postponed():
             if not run.has_work():
                 run.suspend()
                 return self.wake()
@@ -171,50 +176,51 @@ class Parking:
             if not self._is_calm() or self._release(now):
                 return self.wake()
         elif self._is_stuck(now):
-            self._calm += 1
-            if self._calm > _TURNS:
+            self._stuck_turns += 1
+            if self._stuck_turns > _TURNS:
                 run.suspend()
             return self.wake()
-        self._turns = self._calm = 0
+        self._turns = self._stuck_turns = 0
         self._poll(now)
         run.warn_of_long_step(now)
         pause = min(max((now - run.branches.active) / 4, _SHORTEST_PAUSE), _LONGEST_PAUSE)
         self._next_look = self._loop.call_later(pause, self._look)
         return None
 
-    def _follow(self) -> None:
-        while self._followed < len(self._order.names):
-            for future in self._unsettled.pop(self._order.names[self._followed], ()):
+    def _note_new_places(self) -> None:
+        """Moves the coroutines whose steps now have their places to `_ready`."""
+        while self._first_unseen < len(self._order.names):
+            for future in self._unsettled.pop(self._order.names[self._first_unseen], ()):
                 future.needed -= 1
                 if future.needed == 0:
-                    heapq.heappush(self._ready, (self._followed, next(self._arrivals), future))
-            self._followed += 1
+                    heapq.heappush(self._ready, (self._first_unseen, next(self._arrivals), future))
+            self._first_unseen += 1
         while self._ready and self._ready[0][2].done():
             heapq.heappop(self._ready)
 
-    def _is_held(self) -> bool:
-        """Whether the next turn is that of a wait which is left to the next run. All later turns then are too."""
+    def _is_postponed(self) -> bool:
+        """Whether the next coroutine, and so all after it, must wake only in the next run: see `Suspender.postpones_waits`."""
         if self._behind or not self._ready:
             return False
         place, _, future = self._ready[0]
         if future.wait is None or place < self._order.claimed:
             return False
-        return self._run.holds_waits()
+        return self._run.postpones_waits()
 
-    def _others(self) -> list[asyncio.Task[Any]]:
+    def _unparked(self) -> list[asyncio.Task[Any]]:
         return [task for task in self._run.branches.tasks(self._loop).difference(self._parked) if not task.done()]
 
     def _is_calm(self) -> bool:
         """Whether no branch can run before the next event from outside."""
         self._turns += 1
-        # A callback has the context of the run that it is for. This is exact, and doesn't grow with the branches.
+        # Look in asyncio's own queue for a callback with this run's context. That is exact, and needs no scan of the branches.
         ready = getattr(self._loop, "_ready", None)
-        is_calm = ready is not None and not any(each._context.get(running) is self._context for each in ready.copy())
+        is_calm = ready is not None and not any(running.get_in(each._context) is self._context for each in ready.copy())
         return is_calm or self._turns > _MAX_TURNS
 
     def _release(self, now: float) -> bool:
         """Lets the next branch go on, or all that wait for the end of the replay. Returns whether there was one."""
-        self._turns = self._calm = 0
+        self._turns = self._stuck_turns = 0
         if self._run.preparing:
             return False
         place = self._ready[0][0] if self._ready else None
@@ -227,7 +233,7 @@ class Parking:
                 return True
         if is_next:
             place, _, future = heapq.heappop(self._ready)
-            self._passed = max(self._passed, place + 1)
+            self._next_place = max(self._next_place, place + 1)
             self._gap_seen = None
             self._run.branches.active = now
             future.set_result(None)
@@ -238,7 +244,7 @@ class Parking:
         steps = self._run.steps.calls
         asked, hidden = self._run.journal.replay.asked, self._run.journal.history.hidden
         has_gap = False
-        for name in self._order.names[self._passed : place]:
+        for name in self._order.names[self._next_place : place]:
             if (step := steps.get(name)) is not None and step.is_arriving:
                 return False
             has_gap |= name not in asked and name not in hidden and not name.startswith(PREFIX)
@@ -249,7 +255,7 @@ class Parking:
         if self._gap_seen is not None:
             self._gap_time -= now - self._gap_seen
         in_steps = {step.task for step in list(self._run.steps.calls.values()) if step.task and step.is_open}
-        is_waiting = self._gap_time > 0 and self._may_any_ask([task for task in self._others() if task not in in_steps], now)
+        is_waiting = self._gap_time > 0 and self._may_any_ask([task for task in self._unparked() if task not in in_steps], now)
         self._gap_seen = now if is_waiting else None
         return is_waiting
 
@@ -270,7 +276,7 @@ class Parking:
         if now - run.branches.active > _BRANCH_TIMEOUT:
             return True
         # If the event loop was held up, a branch may be on its way although its time is over.
-        return not self._may_any_ask(others := self._others(), now) and (not others or self._is_calm())
+        return not self._may_any_ask(others := self._unparked(), now) and (not others or self._is_calm())
 
     def _poll(self, now: float) -> None:
         def poll() -> None:
@@ -283,21 +289,22 @@ class Parking:
                 with suppress(RuntimeError):
                     self._loop.call_soon_threadsafe(self.wake)
 
-        # During the replay, a new wait may be one that the first run has left.
+        # New waits aren't polled while recorded steps are still replayed, since an earlier run may have given them up.
         is_due = self._lacks_place() or (self._run.poller.is_due and not self._ready)
         if is_due and not self._is_polling and now >= self._retry_at:
             self._is_polling = True
             try:
-                # Long steps may have all threads of the event loop's pool.
+                # A thread of its own, since long steps may occupy the event loop's whole pool.
                 threading.Thread(target=poll, name="jobboard-waits", daemon=True).start()
             except RuntimeError:
                 self._is_polling = False
                 self._retry_at = now + _RETRY
 
     def _unwind(self) -> None:
+        """Wakes all parked coroutines, because the run is being suspended or its handler has returned."""
         is_suspending = self._run.state.is_suspending
         for task in self._run.branches.tasks(self._loop) if is_suspending else ():
-            task.add_done_callback(_excuse)
+            task.add_done_callback(_retrieve_exception)
         for future in self._parked.values():
             if future.done():
                 continue

@@ -8,17 +8,19 @@ from collections.abc import Callable
 from contextlib import suppress
 from datetime import datetime
 
-from jobboard._core import values
+from jobboard._core import constant_keys, values
 from jobboard._core.posts import NewJob, new_jobs
 from jobboard._core.steps import NewStep, child_board, wait_ms
 from jobboard._core.values import Duration, Time
 from jobboard._members import Call, Member, Sleep
 from jobboard._model import _time
 from jobboard._replay.branch import Asking
+from jobboard._replay.final_errors import is_refusal, refusal
 from jobboard._replay.history import NewWait
 from jobboard._replay.wait import Wait
 from jobboard._tasks.run_state import RunState
 from jobboard._workflows.journal import Journal
+from jobboard.errors import InvalidArgument
 
 
 def _end(duration: Duration | None, until: Time | None) -> int | datetime | None:
@@ -96,6 +98,10 @@ class Requests:
         return Wait(self._replay.history, "sleep", [name], [])
 
     def _make_child(self, new: NewWait, job: NewJob, detach: bool) -> None:
+        try:
+            constant_keys.refuse_unchecked(job, "child")
+        except InvalidArgument as error:
+            raise refusal(error) from None
         new.step = NewStep.child(new.name, job, board=self._state.app._board_of(job), detach=detach)
         new.subject = new.step._board or self._state.job.board
 
@@ -109,7 +115,9 @@ class Requests:
                 new.step._with_digest(new.digest)._handled = handled
             if wait.kind == "race":
                 child_board([new.step for new in wait.new], self._state.job.board)
-        except Exception:
+        except Exception as error:
             self._apply(wait.discard)
+            if is_refusal(error):
+                self._state.refuse(error)
             raise
         return wait

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import inspect
 import math
-import sys
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -12,13 +11,13 @@ from contextvars import ContextVar
 from typing import Any
 
 from jobboard._context import Suspended
+from jobboard._core.running import Uninherited
 from jobboard._tasks.deadlines import STEP_CLEANUP
 from jobboard._tasks.run_state import RunState
 
-running_step: ContextVar[RunningStep | None] = ContextVar("jobboard_step", default=None)
+running_step: Uninherited[RunningStep] = Uninherited("jobboard_step")
 #: The run in which a wait of this branch has ended without a suspension.
 woken_in: ContextVar[object] = ContextVar("jobboard_woken_in", default=None)
-_THREADS_INHERIT = getattr(sys.flags, "thread_inherit_context", False)
 #: Seconds between two looks at a late step's threads.
 _PAUSE = 0.02
 
@@ -33,25 +32,16 @@ class Caller:
     left = math.inf
 
 
-class Late(TimeoutError):
+class StepTimedOut(TimeoutError):
     """A step has stopped for its timeout."""
 
 
-Late.__name__ = Late.__qualname__ = "TimeoutError"
-
-
-def current_step(state: RunState) -> RunningStep | None:
-    """The step of this run whose function has led to the caller."""
-    if (step := running_step.get()) is None or not _THREADS_INHERIT:
-        return step
-    # In free-threaded Python, a pool's thread keeps the context of the step that has started it.
-    is_stale = step._state is not state or (step._has_ended and not step.is_open)
-    return None if is_stale else step
+StepTimedOut.__name__ = StepTimedOut.__qualname__ = "TimeoutError"
 
 
 def note_seen_loss(state: RunState, steps: Sequence[RunningStep]) -> None:
     """The task has found `lost` true. Marks the steps that may therefore stop early."""
-    if (own := current_step(state)) is not None:
+    if (own := running_step.get()) is not None:
         own.has_seen_loss = True
     elif threading.current_thread() is not state.thread:
         # Another thread can work for any step without its context.
@@ -63,9 +53,15 @@ class RunningStep:
     has_failed = _has_ended = _is_cancelled = False
     #: The run no longer waits for the step's thread.
     is_forgotten = False
+    #: Its coroutine is in one of asyncio's races, or was cancelled between two attempts.
+    is_dropped = False
+    #: What has ended the call.
+    _raised: object = None
     #: The step's function has found `lost` true.
     has_seen_loss = False
     task: Any = None
+    #: Before Python 3.13, a `TaskGroup` that has failed may leave a cancel in its task's count.
+    _old_cancels = 0
     thread: threading.Thread | None = None
     began = math.inf
     _caller = Caller()
@@ -89,7 +85,7 @@ class RunningStep:
         self.name = name
         self.rules = state.rules
         #: The step that this one is inside.
-        self._parent = current_step(state)
+        self._parent = running_step.get()
         self.is_nested = self._parent is not None
         self.woken_in = woken_in.get()
         #: The step's calls in the event loop's threads, and its record while that is on its way.
@@ -103,6 +99,11 @@ class RunningStep:
         return self.task is None or bool(self.task.get_loop().is_running())
 
     @property
+    def is_running(self) -> bool:
+        """Whether its function has yet to return or fail."""
+        return self._duration is None and not (self._is_over or self._has_ended)
+
+    @property
     def given_up(self) -> float:
         """Since when the step runs although the task has stopped waiting for it, by the monotonic clock."""
         if not self._has_ended:
@@ -110,9 +111,22 @@ class RunningStep:
         lefts = [getattr(each, "caller", Caller).left for each in list(self.threads)]
         return math.inf if self._is_cancelled else max(lefts, default=math.inf)
 
+    @property
+    def _new_cancels(self) -> int:
+        """Of its task, since the function began. Python 3.10 doesn't count them."""
+        return int(getattr(self.task, "cancelling", int)()) - self._old_cancels
+
+    @property
+    def is_unwanted(self) -> bool:
+        """Whether the task has shown that it can do without the step."""
+        if self.is_dropped or self._caller.left < math.inf or not isinstance(self._raised, Exception | Suspended | None):
+            return True
+        # At its deadline, the step cancels itself.
+        return self._new_cancels > 0 and time.monotonic() < self._deadline
+
     def cancel(self) -> None:
         """From any thread, and only once so that it can clean up."""
-        if self.task and not (self._has_ended or self._is_cancelled or getattr(self.task, "cancelling", bool)()):
+        if self.task and not (self._has_ended or self._is_cancelled or self._new_cancels):
             self._is_cancelled = True
             self.task.get_loop().call_soon_threadsafe(self.task.cancel)
 
@@ -145,8 +159,8 @@ class RunningStep:
         if self._parent is not None:
             self._parent.interrupt()
 
-    def _late(self) -> Late:
-        return Late(f"the step exceeded its timeout of {self.rules.timeout or 0:g} s")
+    def _late(self) -> StepTimedOut:
+        return StepTimedOut(f"the step exceeded its timeout of {self.rules.timeout or 0:g} s")
 
     @property
     def _failures(self) -> tuple[type[BaseException], ...]:
@@ -202,17 +216,17 @@ class RunningStep:
             else:
                 has_cancelled = self.task.cancel()
 
+        self._old_cancels = self._new_cancels
         self._begin()
         if self.rules.timeout:
             timer = loop.call_later(self.rules.timeout, expire, True)
         try:
             called = function()
             result = await called if inspect.isawaitable(called) else called
-        except asyncio.CancelledError:
-            # Python 3.10 doesn't count cancels.
-            if not has_cancelled or getattr(self.task, "cancelling", int)() > 1:
+        except asyncio.CancelledError as cancel:
+            if not has_cancelled or self._new_cancels > 1:
                 raise
-            self.error = self._late()
+            self.error = self._late().with_traceback(cancel.__traceback__)
         except self._failures as error:
             self._fail(error)
         finally:

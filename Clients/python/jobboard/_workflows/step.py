@@ -2,31 +2,34 @@
 
 from __future__ import annotations
 
-import dataclasses
+import functools
 import inspect
 import math
 import threading
 import time
 from collections.abc import Awaitable, Callable
-from contextlib import suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from typing import Any
 
-from jobboard import _convert
+from jobboard import _convert, _integrations
 from jobboard._context import Retry, Suspended
 from jobboard._core import values
 from jobboard._core.calls import log
 from jobboard._core.default_limit import MAX_FAILURES
+from jobboard._core.output import VOID
 from jobboard._core.requests import is_proxy_limit
 from jobboard._core.steps import NewStep
 from jobboard._replay.final_errors import FINAL, summary
-from jobboard._replay.history import value_of
+from jobboard._replay.history import ANSWER
+from jobboard._replay.marks import Mark
 from jobboard._replay.wait import Wait
-from jobboard._rules import Exceptions, Rules, StepOptions, classes
+from jobboard._rules import Exceptions, StepOptions, classes
+from jobboard._tasks.deadlines import Attempt
 from jobboard._tasks.run_state import RunState
-from jobboard._workflows import recorder, step_errors
+from jobboard._workflows import recorder, step_errors, step_handles, step_options, text_keys
 from jobboard._workflows.branches import Branches
 from jobboard._workflows.journal import Journal
-from jobboard._workflows.running_step import Late, RunningStep, running_step, this_thread
+from jobboard._workflows.running_step import RunningStep, StepTimedOut, running_step, this_thread
 from jobboard.errors import ClaimLost, InvalidArgument, TooLarge
 
 #: Bytes for the message and for the details of an attempt's error, and of the last one.
@@ -36,23 +39,15 @@ _ERROR_BYTES = 64 << 10
 _NEVER = "$attempt:"
 
 
-def warn_of_older_code(journal: Journal, branches: Branches) -> None:
-    """Before a new step or wait. Beside other threads, one may be about to ask for a version."""
-    if journal.job.steps and len(branches.threads) <= 1:
-        journal.apply(journal.replay.versions.warn_of_older_code)
-
-
-def _cause(error: BaseException) -> BaseException:
-    return error.__cause__ or error.__context__ or error if isinstance(error, Retry) else error
-
-
 class StepCall(RunningStep):
     """One call of `step` or `astep`. Its name is taken inside `with`, and stays so unless the step fails."""
 
     _type: _convert.Type | None = None
     _attempts: int | None = None
+    _attempt: Attempt | None = None
     #: The step's function has been admitted.
     _is_new = False
+    _has_result = False
     #: What must be over before the function can run: the sleep after a failed attempt, or the other branches' replay.
     pause: str | None = None
     gate: Wait | None = None
@@ -72,29 +67,15 @@ class StepCall(RunningStep):
             raise self._finals.mark(InvalidArgument(usage))
         if options:
             with self._finals.marking():
-                self._take_options(options)
+                self._attempts, self.rules = step_options.apply(options, self.rules, name, is_nested=self.is_nested)
         if not keep_on and returns is None and not state.rules.convert:
             return
         with self._finals.marking():
             self.keep_on = classes(keep_on or (), "keep_on")
             what = f"the result of the step {name!r}"
             self._type = None if returns is None else _convert.Type(returns, what)
-            if returns is None and state.rules.convert:
+            if returns is None and state.rules.convert and not step_handles.is_returned_by(function):
                 self._type = _convert.result_of(function, what)
-
-    def _take_options(self, options: StepOptions) -> None:
-        if unknown := options.keys() - StepOptions.__annotations__.keys():
-            raise TypeError(f"unknown option {min(unknown)!r}; those of a step are {', '.join(StepOptions.__annotations__)}")
-        given = {name: value for name, value in options.items() if value is not None}
-        self._attempts = options.get("attempts")
-        if given.pop("attempts", None) is not None and not (isinstance(self._attempts, int) and self._attempts >= 1):
-            raise InvalidArgument(f"attempts must be a whole number of at least 1; got {self._attempts!r}")
-        if self.is_nested and (self._attempts or "backoff" in given):
-            raise InvalidArgument(f"the step {self.name!r} is inside another, so set attempts and backoff on that one")
-        if self.rules.at_most_once and ((self._attempts or 1) > 1 or "backoff" in given):
-            raise InvalidArgument(f"with at_most_once, the step {self.name!r} gets one attempt; omit attempts and backoff")
-        own = Rules.take(dict(given))
-        self.rules = dataclasses.replace(self.rules, **{name: getattr(own, name) for name in given})
 
     def __enter__(self) -> StepCall:
         journal, parent = self._journal, self._parent
@@ -134,19 +115,36 @@ class StepCall(RunningStep):
         elif self.gate is None:
             self.pause = replay.attempts.pending(self.name)
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, _: object, error: object, __: object) -> None:
+        self._raised = error
         running_step.reset(self._outer)
+        # The error may be recorded only for the step around it, and this claim may repeat both.
+        if self.is_nested and self._is_new and not self._has_result and (output := self._state.output) is not None:
+            output.add(VOID, b"null", self.name)
         with self._journal.lock:
             self.has_failed = self._journal.replay.end_step(self.name)
             self._branches.active = time.monotonic()
             self._has_ended = True
         if self._state.deadlines.is_used:
             self._state.deadlines.restart(self.name)
+        if self._attempt is not None:
+            self._state.note_attempt(self.name, None)
 
     @property
     def is_due(self) -> bool:
         """Whether its function must run now."""
         return not (self.is_replayed or self.pause or self.gate)
+
+    @property
+    def has_outcome(self) -> bool:
+        return self._has_ended and not self.pause
+
+    def check_outcome(self) -> None:
+        """Raises the step's error once more."""
+        if isinstance(self._raised, Exception):
+            raise self._raised
+        if self.error is not None and self.has_outcome:
+            self.result()
 
     @property
     def is_arriving(self) -> bool:
@@ -156,23 +154,56 @@ class StepCall(RunningStep):
     @property
     def may_block(self) -> bool:
         """Whether `prepare` may send a request."""
-        return self._journal.is_mark_urgent or bool(self._journal.history.raised)
+        return self._journal.is_mark_urgent or bool(self._journal.history.raised or self._due_marks())
+
+    def _due_marks(self) -> list[Mark]:
+        with self._journal.lock:
+            return self._journal.replay.marks_before_step(self.name, self.is_nested)
 
     def prepare(self) -> None:
         state, journal = self._state, self._journal
         if not self.is_nested:
             state.check_stop()
-        warn_of_older_code(journal, self._branches)
         try:
             journal.admit_result(self.name)
         except TooLarge as error:
             raise self._finals.mark(error) from None
-        self._is_new = True
+        self._is_new = journal.replay.catching_up.is_over = True
         if state.is_lost or (state.has_failed and not self.is_nested):
             raise ClaimLost(f"the step {self.name!r} was not started, since the job's claim or run has ended")
+        if marks := self._due_marks():
+            self._or_fail(journal.record_marks, marks)
         if journal.history.raised and not (self.is_nested or journal.replay.attempts.count(self.name)):
             self._or_fail(journal.record_handled)
             state.check_stop()
+        self._attempt = self._parent._attempt if isinstance(self._parent, StepCall) else self._next_attempt()
+        state.note_attempt(self.name, self._attempt)
+
+    @property
+    def _limit(self) -> int:
+        return self._attempts or self._state.max_failures or MAX_FAILURES
+
+    def _next_attempt(self) -> Attempt:
+        attempts = self._journal.replay.attempts
+        failures = attempts.count(self.name)
+        sleep = attempts.next_name(self.name) if failures + 1 < self._limit else None
+        return Attempt(self.name, sleep, failures, None if self.rules is self._state.rules else self.rules)
+
+    def observing(self) -> AbstractContextManager[object]:
+        """Encloses the call of its function."""
+        if not _integrations.is_observed(self._state.job) or self._attempt is None or self.name.startswith(ANSWER):
+            return nullcontext()
+        return _integrations.attempting(self._state.job, self.name, self._attempt.failures + 1, self._failure)
+
+    def _failure(self) -> _integrations.Failure | None:
+        """An error that passes on to the step around this one is reported there."""
+        if (error := self.error) is None or self._state.is_lost:
+            return None
+        is_recorded = not self.is_nested or self._is_rejected(error)
+        return _integrations.Failure(step_errors.cause_of(error), is_recorded and not step_errors.is_intended(error))
+
+    def _described(self, error: BaseException, limit: int) -> dict[str, Any]:
+        return step_errors.described(step_errors.cause_of(error), limit, self._journal.used_bytes)
 
     def _or_fail(self, write: Callable[..., None], *arguments: Any) -> None:
         """The next run would not meet an error of the request, so this one must do nothing about it."""
@@ -183,12 +214,15 @@ class StepCall(RunningStep):
             raise
 
     def record(self, result: Any) -> None:
+        self._has_result = self.error is None
         if (error := self.error) is None:
             self._or_fail(self._record_outcome, "done", result)
         elif self._state.is_lost:
             raise ClaimLost(f"the step {self.name!r} was interrupted, since the job's claim has ended") from None
         elif self._is_last(error):
-            self._or_fail(self._record_outcome, "failed", step_errors.described(_cause(error), _ERROR_BYTES))
+            if self.is_nested:
+                self._or_fail(self._journal.mark_as_inner, self.name)
+            self._or_fail(self._record_outcome, "failed", self._described(error, _ERROR_BYTES))
         elif self.is_nested:
             # It is the outer step's function that fails.
             raise error
@@ -196,6 +230,7 @@ class StepCall(RunningStep):
             self._or_fail(self._record_attempt, error)
 
     def _plain(self, result: Any) -> Any:
+        result = step_handles.stored(result)
         return result if self._type is None else self._type.dump_loosely(result, omits_unset=True)
 
     def _record_outcome(self, state: str, value: Any) -> None:
@@ -203,7 +238,7 @@ class StepCall(RunningStep):
             value.close()
             raise self._finals.mark(InvalidArgument(f"the step {self.name!r} is a coroutine; use astep"))
         try:
-            if state == "done" and self._type is not None:
+            if state == "done":
                 with self._finals.marking():
                     value = self._plain(value)
             if self.has_seen_loss:
@@ -225,9 +260,12 @@ class StepCall(RunningStep):
             text = f"the step {self.name!r} has run, but its result can't be stored: {_convert.advised(error)}; {advice}"
             raise self._finals.mark(type(error)(text)) from None
 
+    def _is_rejected(self, error: BaseException) -> bool:
+        return not isinstance(error, Retry | StepTimedOut) and (isinstance(error, self.keep_on) or self.rules.rejects(error))
+
     def _is_last(self, error: BaseException) -> bool:
         job = self._state.job
-        if not isinstance(error, Retry | Late) and (isinstance(error, self.keep_on) or self.rules.rejects(error)):
+        if self._is_rejected(error):
             log.info("%s %s: the step %r has failed, and is not retried: %r", job.name, job.uuid, self.name, type(error).__name__)
             return True
         if self.is_nested:
@@ -236,7 +274,7 @@ class StepCall(RunningStep):
             log.error("%s %s: the only attempt of the step %r has failed", job.name, job.uuid, self.name, exc_info=error)
             return True
         count = self._journal.replay.attempts.count(self.name) + 1
-        limit = self._attempts or self._state.max_failures or MAX_FAILURES
+        limit = self._limit
         text = "%s %s: attempt %d of %d of the step %r has failed"
         (log.error if count >= limit else log.warning)(text, job.name, job.uuid, count, limit, self.name, exc_info=error)
         return count >= limit
@@ -245,7 +283,7 @@ class StepCall(RunningStep):
         if isinstance(error, Retry) and not (error.delay is None and error.failure):
             return error.delay or 0
         failures = self._journal.replay.attempts.count(self.name)
-        return 0 if "sleep" in self._state.skipped else self.rules.delay(failures, _cause(error))
+        return 0 if "sleep" in self._state.skipped else self.rules.delay(failures, step_errors.cause_of(error))
 
     def _record_attempt(self, error: BaseException) -> None:
         """At once, so that it counts however the run ends."""
@@ -253,9 +291,9 @@ class StepCall(RunningStep):
         with self._finals.marking(TooLarge):
             journal.record_mark()
             new = journal.apply(attempts.new, self.name)
-        fields = {"attempt_of": self.name, "delay_ms": (delay := values.milliseconds(self._delay(error), "backoff"))}
-        value = values.encode(step_errors.described(_cause(error), _ATTEMPT_BYTES))
-        new.step = NewStep._of(new.name, "attempt", fields, value=value)._with_duration(self._duration)
+        delay = values.milliseconds(self._delay(error), "backoff")
+        described = self._described(error, _ATTEMPT_BYTES)
+        new.step = step_errors.attempt(new.name, self.name, described, delay)._with_duration(self._duration)
         new.deadline = math.inf if delay is None else time.time() + delay / 1000
         journal.record_waits([new], is_race=False, needs_room=True)
         journal.apply(attempts.note, self.name, new)
@@ -268,11 +306,11 @@ class StepCall(RunningStep):
 
         loop = asyncio.get_running_loop()
         journal = self._journal
-        new = None
+        new, self._has_result = None, self.error is None
         if self.error is None and not self.has_seen_loss:
             # `record` meets any error again, and handles it.
             with suppress(Exception):
-                new = NewStep(self.name, self._plain(result))._with_duration(self._duration)
+                new = NewStep._result(self.name, self._plain(result))._with_duration(self._duration)
         if new is None or not recorder.is_shared(new):
             return loop.run_in_executor(None, self.record, result)
 
@@ -289,7 +327,8 @@ class StepCall(RunningStep):
 
         self.threads.add(future := loop.create_future())
         future.add_done_callback(self.threads.discard)
-        recorder.record_later(journal.client, journal.job, new, done)
+        send = functools.partial(recorder.record_later, journal.client, journal.job, new, done)
+        send() if (output := self._state.output) is None else output.after_sending_in_loop(send)
         return future
 
     def result(self) -> Any:
@@ -297,16 +336,23 @@ class StepCall(RunningStep):
             raise Suspended
         step = self._journal.history.find(self.name)
         assert step is not None
+        if not self.is_nested:
+            self._journal.note_given([self.name], self._branches, self.branch)
         if step.state == "failed":
             self._state.failed_step = self.name
             if not self.is_nested:
                 self._journal.apply(self._journal.history.note_raised, [self.name])
             raise step_errors.failure(step) from None
-        plain = value_of(step)
+        # The task gets a copy, which it may change.
+        text = values.encode(step.value, "the result") if isinstance(step.value, dict | list) else b""
+        plain = values.decode(text) if text else step.value
         try:
-            return plain if self._type is None else self._type.load(plain)
+            loaded = plain if self._type is None else self._type.load(plain)
         except Exception as error:
             if self.is_replayed and isinstance(error, InvalidArgument):
                 self._state.hold(str(error))
             self._finals.mark(error)
             raise
+        if step_handles.is_in(text):
+            loaded = step_handles.restored(loaded, self._state.app)
+        return text_keys.guarded(loaded, text) if self._type is None else loaded

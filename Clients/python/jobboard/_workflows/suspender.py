@@ -7,21 +7,22 @@ import math
 import time
 from collections.abc import Iterable
 
+from jobboard._core.steps import NewStep, batches
 from jobboard._core.workflows import Suspend, SuspendForRace
 from jobboard._replay.wait import Wait
 from jobboard._rules import warn_once
 from jobboard._tasks.run_state import RunState
 from jobboard._workflows.branches import Branches
-from jobboard._workflows.journal import Journal
+from jobboard._workflows.journal import Journal, with_marks
 from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.polling import Poller, in_requests
 from jobboard._workflows.running_step import woken_in
 from jobboard.errors import JobboardError
 
-#: The shares of a job's `max_run` between which `holds_waits` applies. A step may need a held branch, which then gets the rest.
-_HOLD_FROM = 0.5
-_HOLD_UNTIL = 0.875
-#: The share after which an open step ends the hold. That step may last long, and the held branches need the time beside it.
+#: The shares of a job's `max_run` between which waits are postponed. A step may need their branches, which then get the rest.
+_POSTPONE_FROM = 0.5
+_POSTPONE_UNTIL = 0.875
+#: The share after which an open step ends that. The step may last long, and the postponed branches need the time beside it.
 _OLD_STEP = 1 / 6
 #: Seconds after which a step beside a wait gets a warning about locks.
 _LONG_STEP = 60
@@ -66,26 +67,26 @@ class Suspender:
         self._has_woken = True
         woken_in.set(self._token)
 
-    def holds_waits(self) -> bool:
+    def postpones_waits(self) -> bool:
         """Whether waits that have ended should go on only in the next run, which has the whole time limit again.
 
         If many branches each sleep and then run a step, and the steps overlap, a run would go on until it times out. So late in
         a run that only such steps keep going, no further branch wakes. The job is then suspended, and resumed at once.
         """
-        return self.rest_of_hold() > 0
+        return self._seconds_to_postpone() > 0
 
-    def rest_of_hold(self) -> float:
-        """For how many more seconds waits may be held; 0 if they aren't."""
+    def _seconds_to_postpone(self) -> float:
+        """For how many more seconds waits may be postponed; 0 if they aren't."""
         state = self.state
         now = time.monotonic()
         limit = state.job.max_run
-        if not (self._has_woken and limit and now - state.claimed >= _HOLD_FROM * limit):
+        if not (self._has_woken and limit and now - state.claimed >= _POSTPONE_FROM * limit):
             return 0
         steps = self.steps.open()
         if any(step.woken_in is not self._token for step in steps):
             return 0
         oldest = min([now, *(step.began for step in steps)])
-        return max(min(state.claimed + _HOLD_UNTIL * limit, oldest + _OLD_STEP * limit) - now, 0)
+        return max(min(state.claimed + _POSTPONE_UNTIL * limit, oldest + _OLD_STEP * limit) - now, 0)
 
     def suspend(self, *others: Wait) -> None:
         """For all the waits that branches are in, and these."""
@@ -107,24 +108,34 @@ class Suspender:
     def _awaited(self) -> Iterable[Wait]:
         return list(self.journal.replay.awaited)
 
+    def _requests(self) -> list[tuple[list[NewStep], bool]]:
+        """The missing steps and their marks for each request, and whether it is a race's."""
+        journal, board = self.journal, self.state.job.board
+        with journal.lock:
+            waits = in_requests(self._awaited, board) or [([], False)]
+            marks = journal.replay.marks_before_waits([each for new, _ in waits for each in new])
+        (first, is_race), *rest = requests = [([each.step for each in new], is_race) for new, is_race in waits]
+        if journal.can_carry(marks, first, is_race):
+            return [(with_marks(marks, first), is_race), *rest]
+        return [*((batch, False) for batch in batches(with_marks(marks, []), board)), *requests]
+
     @property
     def needs_several_requests(self) -> bool:
-        return len(in_requests(self._awaited, self.state.job.board)) > 1
+        return len(self._requests()) > 1
 
     def ending(self) -> Suspend:
         """Records the steps that don't fit into the suspension's own request."""
         job = self.state.job
         with self.journal.lock:
-            *earlier, (last, is_last_race) = in_requests(self._awaited, job.board) or [([], False)]
+            *earlier, (steps, is_last_race) = self._requests()
             suspension = self.journal.replay.suspension()
-        for new, is_race in earlier:
+        for batch, is_race in earlier:
             try:
-                self.journal.record(batch := [each.step for each in new], is_race=is_race, needs_room=False)
+                self.journal.record(batch, is_race=is_race, needs_room=False)
             except JobboardError:
                 # The worker meets the same refusal, and knows what to do about it.
                 names = [step.name for step in batch]
                 return SuspendForRace(job, names, batch) if is_race else Suspend(job, names[-1:], batch)
-        steps = [each.step for each in last]
         if is_last_race:
             return SuspendForRace(job, suspension.names, steps)
         return Suspend(job, suspension.names, steps, needs_all=suspension.needs_all)

@@ -12,8 +12,7 @@ from jobboard._replay.branch import Asking, Branch
 from jobboard._replay.wait import Wait
 from jobboard._tasks.run_state import in_thread
 from jobboard._workflows.requests import Requests
-from jobboard._workflows.running_step import current_step
-from jobboard._workflows.step import warn_of_older_code
+from jobboard._workflows.running_step import running_step
 from jobboard._workflows.suspender import Suspender
 from jobboard._workflows.waiting_threads import WaitingThreads
 from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, TooLarge
@@ -55,7 +54,7 @@ class Waiting:
     def check_outside_step(self, what: str) -> None:
         if self._state.is_suspending:
             raise Suspended
-        if (step := current_step(self._state)) is not None:
+        if (step := running_step.get()) is not None:
             problem = f"a job can't {what} inside the step {step.name!r}, whose work would be repeated; {what} after"
             raise self._state.finals.mark(InvalidArgument(problem))
         if self._state.rules.at_most_once:
@@ -80,7 +79,6 @@ class Waiting:
         if wait.pending:
             self.check_claim(wait.names[0])
         if wait.new:
-            warn_of_older_code(self._journal, self._branches)
             self.checked(self._journal.admit_wait, wait)
 
     def _time_to_linger(self, wait: Wait, branch: Branch) -> float:
@@ -108,7 +106,7 @@ class Waiting:
             raise Suspended
         if wait.has_references:
             self.blocking(self.checked, self._journal.resolve, wait)
-        return self._results(wait)
+        return self._results(wait, branch)
 
     async def await_(self, request: _Request, *arguments: Any) -> list[Any]:
         branch = self._branches.current()
@@ -132,7 +130,7 @@ class Waiting:
             self._suspender.note_waking()
         if wait.has_references:
             await self.aside(self.checked, self._journal.resolve, wait)
-        return self._results(wait)
+        return self._results(wait, branch)
 
     def pass_gate(self, gate: Wait, branch: Branch) -> None:
         if branch.is_coroutine:
@@ -140,11 +138,12 @@ class Waiting:
             raise Suspended
         self.threads.wait(gate)
 
-    def _results(self, wait: Wait) -> list[Any]:
+    def _results(self, wait: Wait, branch: Branch) -> list[Any]:
         # The branch could do nothing with a signal now, and `continue_with` gives back only those that were not received.
         if self._state.is_suspending:
             raise Suspended
         self._state.deadlines.restart()
+        self._journal.note_given(wait.deciding, self._branches, branch)
         results: list[Any] = self.checked(self._journal.apply, wait.results)
         return results
 

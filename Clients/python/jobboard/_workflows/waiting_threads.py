@@ -41,7 +41,7 @@ class WaitingThreads:
         self.waits[thread] = wait
         run.poller.open(wait)
         try:
-            while (wait.pending or run.holds_waits()) and not run.state.is_suspending:
+            while (wait.pending or run.postpones_waits()) and not run.state.is_suspending:
                 if run.state.has_failed or run.state.is_lost:
                     raise ClaimLost(f"the step {wait.names[0]!r} is no longer awaited, since the job's claim or run has ended")
                 self._look_or_rest()
@@ -90,7 +90,7 @@ class WaitingThreads:
         return time.sleep(_PAUSE / 10)
 
     def _is_any_over(self) -> bool:
-        return any(not wait.pending for wait in list(self.waits.values())) and not self._run.holds_waits()
+        return any(not wait.pending for wait in list(self.waits.values())) and not self._run.postpones_waits()
 
     def _is_any_busy(self, excepted: set[threading.Thread | None], since: float) -> bool | None:
         """Whether another thread may be on its way to a step. None if there is no other."""

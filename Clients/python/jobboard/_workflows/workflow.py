@@ -13,14 +13,13 @@ from jobboard._core.workflows import Continue
 from jobboard._members import Call, Member
 from jobboard._replay.branch import Branch
 from jobboard._rules import Exceptions, StepOptions
-from jobboard._tasks.checkpoint import warn_of_transaction
 from jobboard._tasks.run_state import RunState
 from jobboard._workflows.branches import Branches
 from jobboard._workflows.holds import HoldJob
 from jobboard._workflows.journal import Journal
 from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.requests import Requests
-from jobboard._workflows.running_step import current_step
+from jobboard._workflows.running_step import running_step
 from jobboard._workflows.step import StepCall
 from jobboard._workflows.suspender import Suspender
 from jobboard._workflows.waiting import Waiting
@@ -41,6 +40,8 @@ class Workflow:
         self.suspender = Suspender(state, steps, self.journal, self._branches)
         self.waiting = Waiting(self.suspender)
         self._version_lock = threading.Lock()
+        #: How many requests the task has got, by their names.
+        self.request_counts: dict[str, int] = {}
 
     def _step_call(
         self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, options: StepOptions
@@ -49,13 +50,20 @@ class Workflow:
         step.configure(function, returns, keep_on, options)
         return step
 
+    def _would_skip(self, step: StepCall) -> bool:
+        return bool(self.job.steps) and not step.is_nested and self.journal.apply(self.journal.replay.would_skip)
+
     def step(self, name: str, function: Callable[[], Any], *options: Any) -> Any:
         while True:
             with self._step_call(name, function, *options) as step:
                 if step.is_due:
+                    self._state.check_transaction(f"the step {name!r}", "put atomic() inside the step")
+                    if self._would_skip(step):
+                        self.waiting.let_threads_replay(step.branch)
                     step.prepare()
-                    step.record(step.call(function))
-                    warn_of_transaction(self.job)
+                    with step.observing():
+                        result = step.call(function)
+                    step.record(result)
                 if not (step.pause or step.gate):
                     return step.result()
             if step.gate is not None:
@@ -68,7 +76,11 @@ class Workflow:
 
         while True:
             with self._step_call(name, function, *options) as step:
+                step.is_dropped = self._steps.is_racing(asyncio.current_task())
                 if step.is_due:
+                    self._state.check_transaction(f"the step {name!r}", "put atomic() inside the step")
+                    if self._would_skip(step) and self._branches.has_company(step.branch):
+                        await self.waiting.parking().replayed(by_all=True)
                     if not step.is_nested:
                         await self.waiting.after_replay(step.branch)
                     step.task = asyncio.current_task()
@@ -76,13 +88,19 @@ class Workflow:
                         await asyncio.to_thread(step.prepare)
                     else:
                         step.prepare()
-                    result = await step.acall(function)
+                    with step.observing():
+                        result = await step.acall(function)
                     # The work is done, so a cancel must not keep it from being recorded.
                     await asyncio.shield(step.start_recording(result))
             if step.gate is not None:
                 await self.waiting.parking().passed(step.gate)
             elif step.pause is not None:
-                await self.waiting.await_(Requests.pause, step.pause)
+                try:
+                    await self.waiting.await_(Requests.pause, step.pause)
+                except asyncio.CancelledError:
+                    # After the task has returned, it is the worker that cancels waits.
+                    step.is_dropped |= not self._state.has_returned
+                    raise
             else:
                 break
         if not step.is_nested:
@@ -92,30 +110,31 @@ class Workflow:
     def version(self, name: str) -> bool:
         step = self.waiting.checked(self.journal.apply, self._versions.ask, name)
         branch = self._branches.current()
-        if (found := self._versions.find(step)) is not None:
-            return found
-        if self._versions.has_passed(branch):
-            self.waiting.let_threads_replay(branch)
-        return bool(self.waiting.blocking(self._record_version, step, branch))
+        if self._versions.find(step) is None:
+            if self._versions.has_passed(branch):
+                self.waiting.let_threads_replay(branch)
+            self.waiting.blocking(self._record_version, step, branch)
+        return self.journal.apply(self.journal.replay.answer, step)
 
     async def aversion(self, name: str) -> bool:
         step = self.waiting.checked(self.journal.apply, self._versions.ask, name)
         branch = self._branches.current()
-        is_nested = current_step(self._state) is not None
-        if (found := self._versions.find(step)) is None:
+        is_nested = running_step.get() is not None
+        if self._versions.find(step) is None:
             if self._versions.has_passed(branch) and self._branches.has_company(branch):
                 await self.waiting.parking().replayed(by_all=True)
-            found = await self.waiting.aside(self._record_version, step, branch)
+            await self.waiting.aside(self._record_version, step, branch)
+        is_new = self.journal.apply(self.journal.replay.answer, step)
         # A false answer was recorded after the steps that follow it.
-        if found and not is_nested:
+        if is_new and not is_nested:
             await self.waiting.turn_of(step, branch)
-        return bool(found)
+        return is_new
 
-    def _record_version(self, step: str, branch: Branch) -> bool:
+    def _record_version(self, step: str, branch: Branch) -> None:
         """The first branch decides for all."""
         state = self._state
         journal = self.journal
-        if state.is_suspending and current_step(state) is None:
+        if state.is_suspending and running_step.get() is None:
             raise Suspended
         self.waiting.check_claim(step)
         answer = not self._versions.has_passed(branch)
@@ -123,10 +142,12 @@ class Workflow:
             if self._versions.find(step) is None:
                 try:
                     journal.admit_result(step)
-                    journal.store(step, "done", answer)
+                    if running_step.get() is not None:
+                        journal.mark_as_inner(step)
+                    # The duration says that the job's inner steps are marked from here on.
+                    journal.store(step, "done", answer, duration=0.002)
                 finally:
                     journal.apply(journal.history.room.release, step)
-        return bool(self._versions.find(step))
 
     def continue_with(self, args: tuple[Any, ...], kwargs: dict[str, Any], *, has_follow_ups: bool) -> NoReturn:
         state = self._state
@@ -137,13 +158,22 @@ class Workflow:
             if (task := state.app._task_of(self.job)) is None and args:
                 raise TypeError(f"{self.job.name} has no task, so continue_with takes only keywords")
             successor = NewJob(self.job.name, kwargs) if task is None else task.job(*args, **kwargs)
-        if self.journal.replay.restart():
-            # Another thread may have received one of those signals in an earlier run.
+        if self.journal.replay.restart() or self._reason_not_to_end(is_complete=False):
+            # Another thread may have received one of those signals in an earlier run, or be about to ask for its steps.
             self.waiting.let_threads_replay(self._branches.current())
         if not state.is_suspending:
             self._successor = successor
             state.is_suspending = True
         raise Suspended
+
+    def _reason_not_to_end(self, *, is_complete: bool) -> str | None:
+        with self.journal.lock:
+            return self.journal.replay.reason_not_to_end(is_complete=is_complete)
+
+    def check_end(self) -> None:
+        """When the task has returned. Unwinds the run if its job must be held instead of being completed."""
+        if (reason := self._reason_not_to_end(is_complete=True)) is not None:
+            self._state.hold(reason)
 
     def winner(self, members: tuple[Member, ...], results: list[Any]) -> tuple[int, Any]:
         index, value = results
@@ -165,4 +195,6 @@ class Workflow:
             return Abandon(self.job, unstarted=True)
         if self._successor is None:
             return self.suspender.ending()
+        if (reason := self._reason_not_to_end(is_complete=False)) is not None:
+            return HoldJob(self.job, reason)
         return Continue(self.job, self._successor._details, self.journal.replay.restart())

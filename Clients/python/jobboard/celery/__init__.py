@@ -9,6 +9,8 @@ Celery tasks as jobs:
 - A worker notices within a quarter of `ttl` that a prefetched task was cancelled.
 - Broadcast tasks, and those whose `eta` has no time zone, wait in the worker instead of the cluster.
 - Rejected and purged tasks go to the trash, and so do jobs that are not Celery tasks. `celery purge` includes delayed tasks.
+- `details~TEXT` finds a task by its arguments, but a path such as `details.args.0` doesn't. A search counts messages that are
+  pickled, compressed or over 1 MiB as unreadable, unless their headers match.
 - A task counts as running in its group from when a worker fetches it until it is acknowledged.
 
 Any program can start a task, and the job's uuid becomes the task's id:

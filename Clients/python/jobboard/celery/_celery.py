@@ -30,8 +30,8 @@ def _note_request(request: Any, **_: Any) -> None:
     message: Any = getattr(request, "message", None)
     # The worker may also use another broker.
     intake = getattr(getattr(message, "channel", None), "intake", None)
-    if intake is not None and (held := intake.unacked.get(message.delivery_tag)) is not None:
-        held.request = request
+    if intake is not None and (delivery := intake.unacked.get(message.delivery_tag)) is not None:
+        delivery.request = request
 
 
 def _note_consumer(sender: Any, **_: Any) -> None:

@@ -15,7 +15,7 @@ from jobboard._core.calls import log
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.requests import is_proxy_limit
 from jobboard.celery import _celery
-from jobboard.celery._claims import Held
+from jobboard.celery._claims import Delivery
 from jobboard.celery._intake import Consumer, Intake, Shared, tag_of
 from jobboard.celery._messages import Outgoing, incoming
 from jobboard.celery._revoking import cancel_revoked
@@ -160,14 +160,14 @@ class Channel(StdChannel):
                 return message
         return None
 
-    def deliver(self, held: Held, consumer: Consumer) -> None:
+    def deliver(self, delivery: Delivery, consumer: Consumer) -> None:
         try:
-            self._deliver(held, consumer)
+            self._deliver(delivery, consumer)
         finally:
             self.intake.is_delivering = False
 
-    def _deliver(self, held: Held, consumer: Consumer) -> None:
-        if (message := self._message(held, consumer.queue, consumer.no_ack)) is None or consumer.callback is None:
+    def _deliver(self, delivery: Delivery, consumer: Consumer) -> None:
+        if (message := self._message(delivery, consumer.queue, consumer.no_ack)) is None or consumer.callback is None:
             return
         try:
             consumer.callback(message)
@@ -175,15 +175,15 @@ class Channel(StdChannel):
             # A malformed task would end one worker after the other.
             if not _celery.is_worker() or message.headers.get("task") is None or is_proxy_limit(error):
                 raise
-            log.exception("moving %r to the trash, since Celery can't read it", held.job)
+            log.exception("moving %r to the trash, since Celery can't read it", delivery.job)
             self.intake.settle(message.delivery_tag, partial(Trash, reason=f"Celery can't read it: {error!r}"))
 
-    def _message(self, held: Held, queue: str, no_ack: bool) -> Any:
-        tag = tag_of(held.job)
+    def _message(self, delivery: Delivery, queue: str, no_ack: bool) -> Any:
+        tag = tag_of(delivery.job)
         try:
-            message = incoming(held.job, queue, tag, self, self._link.settings)
+            message = incoming(delivery.job, queue, tag, self, self._link.settings)
         except InvalidArgument as error:
-            log.error("moving %r to the trash: %s", held.job, error)
+            log.error("moving %r to the trash: %s", delivery.job, error)
             self.intake.settle(tag, partial(Trash, reason=str(error)))
             return None
         if no_ack:
@@ -218,9 +218,9 @@ class Channel(StdChannel):
             self.connection = None
             self._link.channels.remove(self)
             self.intake.cancel()
-            for tag, held in self.intake.unacked.copy().items():
+            for tag, delivery in self.intake.unacked.copy().items():
                 if tag not in keep:
-                    self.intake.settle(tag, partial(Abandon, unstarted=_celery.never_starts(held.request)))
+                    self.intake.settle(tag, partial(Abandon, unstarted=_celery.never_starts(delivery.request)))
 
     def close(self) -> None:
         if self._link.is_inherited:

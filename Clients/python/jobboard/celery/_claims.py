@@ -25,7 +25,9 @@ _IDLE = 10
 
 
 @dataclass(eq=False)
-class Held:
+class Delivery:
+    """A claimed job, from its claim until its message is acknowledged or returned."""
+
     job: Job
     session: Session
     #: What a Celery worker has made of the message.
@@ -46,20 +48,20 @@ class Claims:
         #: Each session's claims, including those that a request may bring.
         self._loads: dict[Session, int] = {}
         self._outbox = Outbox("acknowledge messages", (*TRANSIENT, *DENIED))
-        self._endings: dict[Ending, Held] = {}
+        self._endings: dict[Ending, Delivery] = {}
         self._has_thread = self.is_closed = False
 
     @property
     def are_ending(self) -> bool:
         return bool(self._endings)
 
-    def claim(self, addresses: Sequence[Address], count: int, wait: float) -> list[Held]:
+    def claim(self, addresses: Sequence[Address], count: int, wait: float) -> list[Delivery]:
         session, jobs = self._reserve(count), []
         try:
             jobs = session.claim_next(count, wait=wait, boards=[each.board for each in addresses], name=addresses[0].name)
         finally:
             self._release(session, count - len(jobs))
-        return [Held(job, session) for job in jobs]
+        return [Delivery(job, session) for job in jobs]
 
     def _reserve(self, count: int) -> Session:
         with self._changed:
@@ -79,14 +81,14 @@ class Claims:
             if session in self._loads:
                 self._loads[session] -= count
 
-    def drop(self, held: Held) -> None:
+    def drop(self, delivery: Delivery) -> None:
         """For a claim that is lost."""
-        self._release(held.session, 1)
+        self._release(delivery.session, 1)
 
-    def end(self, held: Held, ending: Ending) -> None:
+    def end(self, delivery: Delivery, ending: Ending) -> None:
         with self._changed:
             if not self.is_closed:
-                self._endings[ending] = held
+                self._endings[ending] = delivery
                 self._outbox.waiting.append(ending)
                 self._changed.notify_all()
 
@@ -120,7 +122,7 @@ class Claims:
         for session in sessions:
             session.close()
 
-    def _send(self, batch: dict[Ending, Held]) -> None:
+    def _send(self, batch: dict[Ending, Delivery]) -> None:
         try:
             errors = self._settings.client.finish(batch)
         except Exception as error:
@@ -128,11 +130,11 @@ class Claims:
             errors = dict.fromkeys(batch, JobboardError(str(error)))
         with self._changed:
             again = self._outbox.settle(errors)
-            for ending, held in batch.items():
+            for ending, delivery in batch.items():
                 if ending in again:
-                    held.session._keep([held.job])
+                    delivery.session._keep([delivery.job])
                 elif self._endings.pop(ending, None) is not None:
-                    self.drop(held)
+                    self.drop(delivery)
             self._changed.notify_all()
         for ending in errors.keys() - again:
             _report(ending, errors[ending])

@@ -60,13 +60,7 @@ def post(entry: Any, channel: Any) -> tuple[str, NewJob]:
         raise InvalidArgument("its task overrides apply_async")
     if any(isinstance(value, BeatLazyFunc) for value in (*args, *kwargs.values())):
         raise InvalidArgument("its arguments are computed for each run")
-    own = {name: getattr(task, name, None) for name in (*_OF_TASK, "ignore_result")}
-    try:
-        routed = app.amqp.router.route(own | entry.options, entry.task, args, kwargs, task)
-    except Exception as error:
-        # Celery's own beat also continues with the other entries.
-        raise InvalidArgument(f"it can't be routed: {error!r}") from None
-    options = {name: value for name, value in routed.items() if value is not None and name not in _IGNORED}
+    options = _routed(entry)
     if others := options.keys() - _CARRIED:
         raise InvalidArgument(f"a schedule can't carry the option {min(others)}")
     accepted = prepare_accept_content(app.conf.accept_content)
@@ -80,6 +74,23 @@ def post(entry: Any, channel: Any) -> tuple[str, NewJob]:
     details = _as_json({"args": args, "kwargs": kwargs, "headers": headers} | _expiry(options.get("expires")))
     level = channel.connection.settings.level(options.get("priority", app.conf.task_default_priority))
     return _board(app, options, channel), NewJob(entry.task, details, priority=level, group=group)
+
+
+def board(entry: Any, channel: Any) -> str:
+    """Also for an entry that can't be stored."""
+    return _board(entry.app, _routed(entry), channel)
+
+
+def _routed(entry: Any) -> dict[str, Any]:
+    args, kwargs = list(entry.args or ()), dict(entry.kwargs or {})
+    task = entry.app.tasks.get(entry.task)
+    own = {name: getattr(task, name, None) for name in (*_OF_TASK, "ignore_result")}
+    try:
+        routed = entry.app.amqp.router.route(own | entry.options, entry.task, args, kwargs, task)
+    except Exception as error:
+        # Celery's own beat also continues with the other entries.
+        raise InvalidArgument(f"it can't be routed: {error!r}") from None
+    return {name: value for name, value in routed.items() if value is not None and name not in _IGNORED}
 
 
 def _expiry(expires: Any) -> dict[str, float]:

@@ -1,4 +1,4 @@
-"""Claims jobs for a channel's consumers, in threads, and holds them until they are delivered and acknowledged.
+"""Claims jobs for a channel's consumers, in threads, and keeps them until they are delivered and acknowledged.
 
 A task whose group has a rate never enters Celery's prefetch buffer. It waits here for a free slot, and those behind it wait too.
 If none is free in time, it goes back to the cluster, and for a while the worker claims only what it can start in time.
@@ -16,7 +16,7 @@ from typing import Any, Protocol
 from jobboard._core.calls import DENIED, TRANSIENT, WAIT_SLICE, log
 from jobboard._core.endings import Abandon, Ending
 from jobboard.celery import _celery
-from jobboard.celery._claims import MAX_PER_CLAIM, Claims, Held
+from jobboard.celery._claims import MAX_PER_CLAIM, Claims, Delivery
 from jobboard.celery._messages import Address
 from jobboard.celery._rates import Pace, Rates
 from jobboard.celery._routes import Routes
@@ -80,9 +80,9 @@ class Intake:
         self._wanted: set[_Source] | None = set()
         self._claiming: set[_Source] = set()
         #: Claimed and not yet delivered, by `no_ack`. As in AMQP, the prefetch count doesn't hold those back.
-        self._waiting: dict[bool, deque[tuple[Held, Address]]] = {False: deque(), True: deque()}
+        self._waiting: dict[bool, deque[tuple[Delivery, Address]]] = {False: deque(), True: deque()}
         #: By delivery tag.
-        self.unacked: dict[str, Held] = {}
+        self.unacked: dict[str, Delivery] = {}
         #: From `take` until Celery has counted the task.
         self.is_delivering = False
         self._rates, self._pace = Rates(link.settings.client), Pace()
@@ -99,10 +99,10 @@ class Intake:
         with self._link.lock:
             self._consumers = {key: each for key, each in self._consumers.copy().items() if tag not in (None, key)}
             self._reset()
-            for held, address in self._take_waiting():
-                self._accept(held, address)
+            for delivery, address in self._take_waiting():
+                self._accept(delivery, address)
 
-    def _take_waiting(self) -> list[tuple[Held, Address]]:
+    def _take_waiting(self) -> list[tuple[Delivery, Address]]:
         taken = []
         for waiting in self._waiting.values():
             while waiting:
@@ -127,12 +127,12 @@ class Intake:
         if self._waiting[False]:
             self._link.wake()
 
-    def _accept(self, held: Held, address: Address) -> None:
+    def _accept(self, delivery: Delivery, address: Address) -> None:
         if consumers := self._by_address.get(address):
-            self._waiting[consumers[0].no_ack].append((held, address))
-            self._has_rated |= held.start_by is not None
+            self._waiting[consumers[0].no_ack].append((delivery, address))
+            self._has_rated |= delivery.start_by is not None
         else:
-            self._link.claims.end(held, Abandon(held.job, unstarted=True))
+            self._link.claims.end(delivery, Abandon(delivery.job, unstarted=True))
 
     def _may_deliver(self, no_ack: bool) -> bool:
         if not (waiting := self._waiting[no_ack]) or (not no_ack and 0 < self.prefetch_count <= len(self.unacked)):
@@ -148,35 +148,35 @@ class Intake:
         """Whether `take` has something to do."""
         return self._wanted is None or self._may_deliver(True) or self._may_deliver(False)
 
-    def take(self, no_ack: bool) -> tuple[Held, Consumer] | None:
+    def take(self, no_ack: bool) -> tuple[Delivery, Consumer] | None:
         """The next job to deliver."""
         if self._wanted is None:
             self._start_threads()
         while self._may_deliver(no_ack):
-            held, address = self._waiting[no_ack].popleft()
+            delivery, address = self._waiting[no_ack].popleft()
             consumers = self._by_address.get(address)
-            if no_ack or not self.prefetch_count or held.is_lost:
+            if no_ack or not self.prefetch_count or delivery.is_lost:
                 self._has_room.notify_all()
-            if held.is_lost:
-                self._link.claims.drop(held)
+            if delivery.is_lost:
+                self._link.claims.drop(delivery)
             elif not consumers:
-                self._accept(held, address)
+                self._accept(delivery, address)
             else:
                 # Consumers of one queue take turns.
                 consumers.append(consumer := consumers.pop(0))
-                self.unacked[tag_of(held.job)], self.is_delivering = held, True
-                return held, consumer
+                self.unacked[tag_of(delivery.job)], self.is_delivering = delivery, True
+                return delivery, consumer
         return None
 
     def settle(self, tag: str, ending: Callable[[Job], Ending] | None) -> bool:
         """Returns whether the message was unacknowledged. Without `ending`, its claim is lost."""
         with self._link.lock:
-            if (held := self.unacked.pop(tag, None)) is None:
+            if (delivery := self.unacked.pop(tag, None)) is None:
                 return False
             if ending is None:
-                self._link.claims.drop(held)
+                self._link.claims.drop(delivery)
             else:
-                self._link.claims.end(held, ending(held.job))
+                self._link.claims.end(delivery, ending(delivery.job))
             self._made_room()
             return True
 
@@ -204,8 +204,8 @@ class Intake:
                 if self._link.is_deserted:
                     # Until the connection is drained again.
                     self._wanted = None
-                    for held, _ in self._take_waiting():
-                        self._link.claims.end(held, Abandon(held.job, unstarted=True))
+                    for delivery, _ in self._take_waiting():
+                        self._link.claims.end(delivery, Abandon(delivery.job, unstarted=True))
                     break
                 limit = MAX_PER_CLAIM if no_ack or not self.prefetch_count else self.prefetch_count - len(self.unacked)
                 room, pause = limit - len(self._waiting[no_ack]), float(WAIT_SLICE)
@@ -221,7 +221,7 @@ class Intake:
     def _room_under_rates(self) -> int:
         """There is none until the waiting tasks with a rate have started or gone back."""
         waiting = self._waiting[False]
-        deadlines = [held.start_by for held, _ in waiting.copy() if held.start_by is not None]
+        deadlines = [delivery.start_by for delivery, _ in waiting.copy() if delivery.start_by is not None]
         if not deadlines:
             self._has_rated = False
             if not self._rest:
@@ -236,27 +236,27 @@ class Intake:
 
     def _give_back_rated(self) -> None:
         self._rest = _REST
-        for held, address in self._take_waiting():
-            if held.start_by is None:
-                self._accept(held, address)
+        for delivery, address in self._take_waiting():
+            if delivery.start_by is None:
+                self._accept(delivery, address)
             else:
-                self._link.claims.end(held, Abandon(held.job, unstarted=True))
+                self._link.claims.end(delivery, Abandon(delivery.job, unstarted=True))
         self._link.wake()
         # Or the next claim could overtake them in a fifo group.
         self._link.claims.flush()
 
-    def _mark_rated(self, claimed: list[Held]) -> None:
+    def _mark_rated(self, claimed: list[Delivery]) -> None:
         start_by = time.monotonic() + _LONGEST_WAIT
-        for held in claimed:
-            if held.job.group is not None and _celery.slots(self) is not None and self._rates.apply_to(held.job):
-                held.start_by = start_by
+        for delivery in claimed:
+            if delivery.job.group is not None and _celery.slots(self) is not None and self._rates.apply_to(delivery.job):
+                delivery.start_by = start_by
 
-    def _notice_losses(self, claimed: list[Held]) -> None:
+    def _notice_losses(self, claimed: list[Delivery]) -> None:
         """A job that was released can come back before a heartbeat reports it, and then both copies would run."""
-        if again := {held.job.uuid for held in claimed if held.job.claims > 1}:
-            for held in list(self.unacked.values()):
-                if held.job.uuid in again:
-                    self._link.on_lost(held.job)
+        if again := {delivery.job.uuid for delivery in claimed if delivery.job.claims > 1}:
+            for delivery in list(self.unacked.values()):
+                if delivery.job.uuid in again:
+                    self._link.on_lost(delivery.job)
 
     def _claim(self, source: _Source) -> None:
         addresses = {address.board: address for address in source[0]}
@@ -283,6 +283,6 @@ class Intake:
                 with self._link.lock:
                     self._rest = max(self._rest - len(claimed), 0)
                     self._notice_losses(claimed)
-                    for held in claimed:
-                        self._accept(held, addresses[held.job.board])
+                    for delivery in claimed:
+                        self._accept(delivery, addresses[delivery.job.board])
                     self._link.wake()

@@ -13,7 +13,7 @@ from weakref import WeakSet
 
 from jobboard.celery import _celery
 from jobboard.celery._channel import Channel
-from jobboard.celery._claims import Claims, Held
+from jobboard.celery._claims import Claims, Delivery
 from jobboard.celery._intake import Consumer, tag_of
 from jobboard.celery._routes import Routes
 from jobboard.celery._settings import Settings
@@ -36,11 +36,11 @@ def _close_all() -> None:
             link.claims.close()
 
 
-class _Bell:
+class _Waker:
     """Wakes an event loop."""
 
     def __init__(self, link: Link, hub: Any) -> None:
-        self._link, self._hub, self._has_rung = link, hub, False
+        self._link, self._hub, self._is_pending = link, hub, False
         self._reader, self._writer = socket.socketpair()
         self._reader.setblocking(False)
         hub.add_reader(self._reader, self._answer)
@@ -48,14 +48,14 @@ class _Bell:
         # Only there, since the loop has then passed on the acknowledgements of the tasks that have ended.
         hub.on_tick.add(link.check)
 
-    def ring(self) -> None:
-        if not self._has_rung:
-            self._has_rung = True
+    def wake(self) -> None:
+        if not self._is_pending:
+            self._is_pending = True
             self._writer.send(b"!")
 
     def _answer(self) -> None:
         with self._link.lock, suppress(BlockingIOError):
-            self._has_rung = False
+            self._is_pending = False
             self._reader.recv(16)
         self._link.deliver()
 
@@ -75,7 +75,7 @@ class Link:
         self.settings, self.routes, self.claims = settings, Routes(settings), Claims(settings, self.lock, self.on_lost)
         self.channels: list[Channel] = []
         self._arrival = threading.Condition(self.lock)
-        self._bell: _Bell | None = None
+        self._waker: _Waker | None = None
         self._failure: Exception | None = None
         self._drainer: threading.Thread | None = None
         self._pid, self._is_closed = os.getpid(), False
@@ -97,7 +97,7 @@ class Link:
     def is_deserted(self) -> bool:
         """Celery leaves an ended thread's consumer of `rpc://` results open, and a later thread gets the same queue."""
         try:
-            return self._bell is None and self._drainer is not None and not self._drainer.is_alive()
+            return self._waker is None and self._drainer is not None and not self._drainer.is_alive()
         except RuntimeError:
             # From Python 3.13 on, an ended thread that `threading` didn't start says it this way.
             return True
@@ -105,20 +105,20 @@ class Link:
     def attach(self, hub: Any) -> None:
         with self.lock:
             self.detach()
-            self._bell = _Bell(self, hub)
+            self._waker = _Waker(self, hub)
             self.wake()
 
     def detach(self) -> None:
         with self.lock:
-            if (bell := self._bell) is not None:
-                self._bell = None
-                bell.close()
+            if (waker := self._waker) is not None:
+                self._waker = None
+                waker.close()
 
     def wake(self) -> None:
         """The caller holds the lock."""
         self._arrival.notify_all()
-        if self._bell is not None:
-            self._bell.ring()
+        if self._waker is not None:
+            self._waker.wake()
 
     def fail(self, error: Exception) -> None:
         """From any thread. The one that drains the connection raises the error."""
@@ -140,10 +140,10 @@ class Link:
             with self.lock:
                 oldest = [next(iter(channel.intake.unacked.values())) for channel in self.channels if channel.intake.unacked]
             # The heartbeats' thread may not have had its turn yet.
-            if any(held.is_lost for held in oldest):
-                for held in [each for channel in list(self.channels) for each in channel.intake.unacked.copy().values()]:
-                    if held.is_lost:
-                        self.on_lost(held.job)
+            if any(delivery.is_lost for delivery in oldest):
+                for delivery in [each for channel in list(self.channels) for each in channel.intake.unacked.copy().values()]:
+                    if delivery.is_lost:
+                        self.on_lost(delivery.job)
         if self._failure is not None:
             self._give_up()
             raise self._failure
@@ -151,7 +151,7 @@ class Link:
     def _is_due(self) -> bool:
         return any(channel.intake.is_due for channel in self.channels)
 
-    def _take(self, kinds: tuple[bool, ...]) -> tuple[Channel, Held, Consumer] | None:
+    def _take(self, kinds: tuple[bool, ...]) -> tuple[Channel, Delivery, Consumer] | None:
         with self.lock:
             for no_ack in kinds if self._failure is None else ():
                 for channel in list(self.channels):
@@ -168,8 +168,8 @@ class Link:
             return False
         try:
             while taken is not None:
-                channel, held, consumer = taken
-                channel.deliver(held, consumer)
+                channel, delivery, consumer = taken
+                channel.deliver(delivery, consumer)
                 # A green pool waits for a slot within the delivery, and a shutdown may have begun meanwhile.
                 is_over = consumer.no_ack or time.monotonic() >= end or _celery.is_stopping()
                 taken = None if is_over else self._take((False,))

@@ -25,6 +25,9 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
     Entries are stored as `celery:APP:ENTRY`. Intervals run at their multiples since 1970, and changes of the clock follow
     cron's rules. Routes are applied once, and publishing signals are not sent.
 
+    Beat deletes the app's other stored entries from the queues that are in `task_queues`, or that its tasks or entries are routed
+    to. It only reports those on other queues, since another project may have the same name.
+
     Entries that the cluster can't run are left to this beat, with a warning, so they need exactly one beat:
 
     - solar, relative and custom schedules, and intervals under 1 s;
@@ -72,12 +75,30 @@ class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
                 if is_proxy_limit(error):
                     raise
                 left[name] = str(error)
-        for board, schedule in set(self._schedules(settings, {board for board, _ in stored})) - stored:
-            if schedule.startswith(owner):
+        used = self._used_boards(entries, channel)
+        for board, schedule in set(self._schedules(settings, used | {board for board, _ in stored})) - stored:
+            if schedule.startswith(owner) and board in used:
                 log.warning("beat: deleting the schedule %s from the board %s", schedule, board)
                 with suppress(NotFound):
                     settings.client.using(board=board).delete_schedule(schedule)
+            elif schedule.startswith(owner):
+                command = f"jobboard schedule delete {schedule} --board={board}"
+                log.warning("beat: a schedule stays on a queue that this app doesn't use; if it is this app's, run: %s", command)
         return left
+
+    def _used_boards(self, entries: Mapping[str, Any], channel: Any) -> set[str]:
+        """Where the app's tasks go. Another project may have the same name, and use the default queue if this one doesn't."""
+        app, settings = self.app, channel.connection.settings
+        calls = [beat.ScheduleEntry(task=name, schedule=1, app=app) for name in list(app.tasks)]
+        # Celery's own tasks are in every app.
+        calls = [call for call in (*calls, *entries.values()) if not call.task.startswith("celery.")]
+        boards = {settings.queue_board(getattr(queue, "name", queue)) for queue in app.conf.task_queues or ()}
+        if not calls:
+            boards.add(settings.queue_board(app.conf.task_default_queue))
+        for call in calls:
+            with suppress(InvalidArgument, Forbidden):
+                boards.add(_entries.board(call, channel))
+        return boards
 
     def _schedules(self, settings: Settings, boards: set[str]) -> Iterator[tuple[str, str]]:
         try:

@@ -12,7 +12,6 @@ from typing import Any
 from weakref import WeakValueDictionary
 
 from jobboard._client import Client
-from jobboard._core.calls import log
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._core.sessions import checked_ttl
 from jobboard.errors import InvalidArgument
@@ -62,9 +61,10 @@ def _addresses(connection: Any) -> list[str]:
 
 
 @lru_cache
-def _warn_of_typo(option: str) -> None:
+def _refuse_typo(option: str) -> None:
+    """Without its `prefix`, an app would take another's tasks."""
     if close := get_close_matches(str(option).lower(), _OPTIONS, 1, 0.8):
-        log.warning("the transport option %r is ignored; did you mean %r?", option, close[0])
+        raise InvalidArgument(f"there is no transport option {option!r}; write {close[0]!r}, or remove it")
 
 
 class Settings:
@@ -75,7 +75,7 @@ class Settings:
         self.ttl = checked_ttl(options.get("ttl", 30))
         self.prefix: str = options.get("prefix") or _NOT_OF_BOARD.sub(".", options.get("global_keyprefix") or "")
         for name in options.keys() - _OPTIONS:
-            _warn_of_typo(name)
+            _refuse_typo(name)
         if not isinstance(self.prefix, str) or _NOT_OF_BOARD.search(self.prefix) or len(self.prefix) > 64:
             raise InvalidArgument(f"prefix must have up to 64 ASCII letters, digits, '.', '_' and '-'; got {self.prefix!r}")
         order = str(options.get("priority_order", "amqp")).strip().lower()

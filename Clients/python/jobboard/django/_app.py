@@ -21,7 +21,7 @@ from jobboard._rules import DEFAULT, Rules, with_hook
 from jobboard._tasks import keys
 from jobboard._workflows.context import Context
 from jobboard.django import _attempt, records
-from jobboard.django._arguments import converter_of, job_options, options_of, rules_of, signature_of
+from jobboard.django._arguments import converter_of, job_options, options_of, positional_names, rules_of, signature_of
 from jobboard.models import Job
 
 #: Django makes a backend for each thread, request and run. Those with one alias share what is registered with them.
@@ -70,6 +70,9 @@ class DjangoApp(App):
             return None
         return functools.partial(_attempt.acall if inspect.iscoroutinefunction(task.func) else _attempt.call, task)
 
+    def _has_task(self, name: str) -> bool:
+        return records.find_task(name) is not None
+
     def _task_of(self, job: Job) -> Any:
         """With the job's priority and queue, which its details repeat."""
         if (task := records.find_task(job.name)) is None:
@@ -109,8 +112,10 @@ class DjangoApp(App):
         if "key" in options and callable(options["key"]):
             options = keys.with_key(task.name, options, signature_of(task), args, kwargs)
         job = self._new_job(task.module_path, task.queue_name, details, with_hook(options, args, kwargs), rules)
+        job._positional_names = positional_names(task)
         if "key" in options:
-            job._has_task_key = options["key"] == options_of(found).get("key")
+            job._argument_members = ("args", "kwargs")
+            keys.mark_constant(job, options_of(found).get("key"), signature_of(task))
         return job
 
     def _result_of(self, child: NewJob, plain: Any) -> Any:

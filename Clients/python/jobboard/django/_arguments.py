@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import inspect
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Literal, cast
 
 from django.tasks.backends.base import BaseTaskBackend
@@ -43,8 +43,18 @@ def rules_of(task: Task[..., Any], backend: BaseTaskBackend) -> Rules:
 
 def signature_of(task: Task[..., Any]) -> inspect.Signature:
     """The parameters that `enqueue` takes."""
-    signature = signatures.for_binding(task.func)
-    return signature.replace(parameters=list(signature.parameters.values())[bool(task.takes_context) :])
+    return _signature(task.func, bool(task.takes_context))
+
+
+@functools.lru_cache(maxsize=1024)
+def _signature(function: Callable[..., Any], takes_context: bool) -> inspect.Signature:
+    signature = signatures.for_binding(function)
+    return signature.replace(parameters=list(signature.parameters.values())[takes_context:])
+
+
+def positional_names(task: Task[..., Any]) -> dict[int, str]:
+    parameters = enumerate(signature_of(task).parameters.values())
+    return {index: each.name for index, each in parameters if each.kind is each.POSITIONAL_OR_KEYWORD}
 
 
 def converter_of(task: Task[..., Any]) -> Converter | None:

@@ -17,6 +17,7 @@ from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
 from jobboard._client import Client
 from jobboard._context import Failure, Retry
+from jobboard._core import failure_texts
 from jobboard._tasks.arguments import arguments
 from jobboard._worker.failures import cause_of
 from jobboard._worker.logs import log
@@ -134,7 +135,7 @@ class Attempt:
             self._finish(TaskResultStatus.FAILED)
         else:
             log.error("%s %s failed and will run again", job.name, job.uuid, exc_info=(type(cause), cause, frames))
-        raise Failure(records.failure_text(error)) from raised
+        raise Failure(failure_texts.of_error(cause, frames)) from raised
 
     def _finish(self, status: TaskResultStatus) -> None:
         records.update(self._result, status=status, finished_at=timezone.now())

@@ -29,7 +29,7 @@ class _ExitHandlers(list[Any]):
         return False
 
 
-# Django imports this after the settings and `LOGGING`, and before any app's `ready`. What the process has now isn't held.
+# Django imports this after the settings and `LOGGING`, and before any app's `ready`. What the process has now doesn't count.
 _GIVEN = processes.inherited()
 _EARLY_THREADS = {thread for thread in threading.enumerate() if thread.daemon}
 _EARLY_HANDLERS = _ExitHandlers()
@@ -44,7 +44,7 @@ def _is_log_listener(thread: threading.Thread) -> bool:
     return isinstance(getattr(getattr(thread, "_target", None), "__self__", None), logging.handlers.QueueListener)
 
 
-def held_resource() -> str | None:
+def taken_resource() -> str | None:
     for thread in set(threading.enumerate()) - _EARLY_THREADS - {threading.current_thread()}:
         if not _is_log_listener(thread):
             return f"a thread ({thread.name})"

@@ -16,6 +16,7 @@ from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob
 from jobboard._rules import Rules, RunOptions, checked
 from jobboard._tasks import keys
+from jobboard._tasks.conversations import PostsWithSignals
 from jobboard._tasks.schedules import TaskSchedule
 from jobboard.django._app import DjangoApp
 from jobboard.django._arguments import job_options, signature_of
@@ -37,7 +38,7 @@ else:
 
 
 @dataclass(frozen=True, kw_only=True, init=False)
-class JobboardTask(_Base[_P, _R]):
+class JobboardTask(_Base[_P, _R], PostsWithSignals):
     """What `@task` makes for this backend."""
 
     #: Those that were given, by name.
@@ -135,8 +136,8 @@ def task(function: Any = None, **options: Any) -> Any:
 
     With `on_commit`, a result has its `id` at once, but can't be refreshed before the commit. If the job's `key` turns out to be
     taken, the result takes the `id` of the job that holds it. Outside a transaction, the post is immediate. Only `enqueue`
-    observes `on_commit` and sends `task_enqueued`; follow-ups, schedules and `job` don't. For a database other than
-    "default", give its alias, as in `on_commit="orders"`.
+    observes `on_commit` and sends `task_enqueued`; follow-ups, schedules, `job`, `post_with_signal` and `post_and_ask` don't.
+    For a database other than "default", give its alias, as in `on_commit="orders"`.
 
     Workers find a task under its function's name, so `enqueue` raises `InvalidTask` for `other = task(function)`.
     """

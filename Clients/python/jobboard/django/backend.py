@@ -43,6 +43,7 @@ class JobboardBackend(BaseTaskBackend):
       options, so give it a `max_failures`.
     - Priorities from 1 to 50 become HIGH, and higher ones VERY_HIGH. Negative numbers likewise become LOW and VERY_LOW.
     - `task.app.handle(result.id).cancel()` cancels a job, and `task.client.signal(result.id, name, value)` sends it a signal.
+    - That handle can also `ask` and `follow`. A task of this backend has `post_with_signal` and `post_and_ask`, like a `Task`.
     - `call` gives a child's return value, while a parent's is `parent.result["return_value"]`.
     - Each run starts with the default language and time zone. A coroutine gets its own thread for `sync_to_async`, whose database
       connections are closed afterwards.
@@ -87,6 +88,7 @@ class JobboardBackend(BaseTaskBackend):
     def enqueue(self, task: Task[_P, _R], args: Iterable[Any], kwargs: dict[str, Any]) -> TaskResult[_P, _R]:
         job, client = self.app._job_of(task, args, kwargs), self.app._client_for(task.queue_name)
         database = setting(task, self, "on_commit")
+        job._has_made_up_uuid = "uuid" not in job.fields
         uuid = job.fields.setdefault("uuid", str(uuid4())) if database else None
         unposted = Job.from_json({"uuid": uuid, "state": "UNCLAIMED", "details": job._details and values.decode(job._details)})
         result = records.task_result(task, self.alias, unposted, [])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 import sys
 from collections.abc import Sequence
 from contextlib import suppress
@@ -16,7 +17,7 @@ from django.tasks.exceptions import InvalidTask
 from django.utils import timezone
 from jobboard._client import Client
 from jobboard._context import Reject
-from jobboard._core import values
+from jobboard._core import failure_texts, values
 from jobboard._worker.outcomes import timeout_text
 from jobboard.django import _arguments
 from jobboard.errors import InvalidArgument, NotFound
@@ -99,15 +100,14 @@ def find_task(name: str) -> Task[..., Any] | None:
     return task if isinstance(task, Task) else None
 
 
-def failure_text(error: TaskError) -> str:
-    return f"{error.exception_class_path}\n{error.traceback}"
-
-
 def _error(text: str | None) -> TaskError:
     text = text or "the job was moved to the trash"
     first, _, rest = text.partition("\n")
-    if rest and "." in first and " " not in first:
-        return TaskError(exception_class_path=first, traceback=rest)
+    # Workers up to 0.6.0 have written only the class into the first line.
+    kind = first.partition(": ")[0]
+    is_builtin = isinstance(found := getattr(builtins, kind, None), type) and issubclass(found, BaseException)
+    if rest and (is_builtin or ("." in kind and " " not in kind)):
+        return TaskError(exception_class_path=f"builtins.{kind}" if is_builtin else kind, traceback=rest)
     is_timeout = text.rpartition("\n")[2].startswith(timeout_text(None))
     return TaskError(exception_class_path="builtins.TimeoutError" if is_timeout else "jobboard.errors.JobFailed", traceback=text)
 
@@ -132,6 +132,11 @@ def events_of(client: Client, job: Job) -> Sequence[Event | Job]:
         return []
 
 
+def _is_of_step(event: Event) -> bool:
+    """A step's failed attempt neither ends the task's attempt nor is among its errors."""
+    return event.event == "FAILED" and failure_texts.is_of_step(event.failure)
+
+
 def _attempts(events: Sequence[Event | Job]) -> tuple[list[Event | Job], bool]:
     """The claims that have begun an attempt, and whether the last attempt was suspended and has not ended since."""
     claims: list[Event | Job] = []
@@ -141,7 +146,7 @@ def _attempts(events: Sequence[Event | Job]) -> tuple[list[Event | Job], bool]:
             claims += [] if goes_on else [each]
         elif (each.event, each.failure) == ("ABANDONED", "unstarted"):
             claims = claims if goes_on else claims[:-1]
-        elif each.event in ("SUSPENDED", "CONTINUED", *_ENDS):
+        elif each.event in ("SUSPENDED", "CONTINUED", *_ENDS) and not _is_of_step(each):
             goes_on = each.event not in _ENDS
     return claims, goes_on
 
@@ -166,8 +171,9 @@ def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[E
             run_after=datetime.fromisoformat(run_after) if run_after else None,
             backend=backend,
         )
-    failures = [each.failure for each in claims if isinstance(each, Event) and each.event in ("FAILED", "TRASHED")]
-    if not failures and (job.failures or job.state == "TRASHED"):
+    ends = (each for each in claims if isinstance(each, Event) and not _is_of_step(each))
+    failures = [each.failure for each in ends if each.event in ("FAILED", "TRASHED")]
+    if not failures and (job.state == "TRASHED" or (job.failures and not failure_texts.is_of_step(job.last_failure))):
         failures = [job.last_failure]
     claims, goes_on = _attempts(claims)
     is_waiting = job.state == "UNCLAIMED" and (goes_on or job.suspended is not None)

@@ -44,6 +44,8 @@ export interface Request {
   timeout?: number;
   /** The caller can do without it, so it gets only one attempt. */
   isOptional?: boolean;
+  /** `overloaded` means that its caller must slow down, so that is thrown at once, and not held against the node. */
+  hasOwnRate?: boolean;
   claim?: ClaimRules;
   signal?: AbortSignal | undefined;
   /** Set by `send`: an attempt may have had an effect without an answer; and the last attempt's address. */
@@ -123,6 +125,7 @@ export class Cluster {
       if (!(answer instanceof JobboardError)) return answer as Answer;
 
       const spent = now() - began;
+      if (request.hasOwnRate && answer.code === "overloaded") throw answer;
       if (!isTransient(answer)) {
         if (request.hasLooseCopy && request.key !== undefined && !isDenied(answer)) {
           end += spent;
@@ -181,6 +184,7 @@ export class Cluster {
     const { method, path, key, omitsExpect, signal } = request;
     const { token, caFile } = this.credentials;
     const headers: Record<string, string> = { Accept: "application/json", "Jobboard-Steps": "1" };
+    headers["User-Agent"] = "jobboard-typescript";
     headers["Jobboard-Steps-Version"] = String(STEPS_VERSION);
     if (token) headers.Authorization = `Bearer ${token}`;
     if (key !== undefined) headers["Idempotency-Key"] = key;

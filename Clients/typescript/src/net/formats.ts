@@ -15,6 +15,17 @@ export function tooOld(doubt = ""): JobboardError {
   return new JobboardError("unsupported", `${doubt}this cluster is older than format 6; ${advice}`);
 }
 
+/** For a call that needs format 7. An older gateway knows neither its route nor the key `request`. */
+export function inFormat7<Answer>(call: Promise<Answer>): Promise<Answer> {
+  return call.catch((error) => {
+    const { code, message = "" } = error instanceof JobboardError ? error : ({} as Partial<JobboardError>);
+    const isUnknown = code === "not_found" ? message.startsWith("no such route") : message.startsWith('unknown key "request"');
+    if (!isUnknown) throw error;
+    const advice = "upgrade its nodes to 0.7.0 and run 'jobboard upgrade finalize'";
+    throw new JobboardError("unsupported", `this cluster is older than format 7; ${advice}`);
+  });
+}
+
 /** Reads the member `error` of an answer. */
 export function refusalOf(given: WireError): JobboardError {
   const error = errorOf(given);

@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import http from "node:http";
 import https from "node:https";
 import process from "node:process";
+import { variable } from "../values/environment.js";
 import { after, now } from "../values/time.js";
 import { ignore, onAbort } from "../values/waiting.js";
 import { Names } from "./names.js";
@@ -13,6 +14,8 @@ const BAD_CERTIFICATE = /CERT|SELF_SIGNED|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$/;
 const NOT_TLS = ["EPROTO", "ERR_SSL_WRONG_VERSION_NUMBER"];
 /** The others look up names and pool connections in their own ways. */
 const IS_NODE = !process.versions.bun && !process.versions.deno;
+/** Bun sends every request to `HTTP_PROXY`, unless its path is a whole URL. It then takes the host itself for the proxy. */
+const needsWholeUrl = () => Boolean(process.versions.bun && (variable("HTTP_PROXY") ?? variable("http_proxy")));
 
 export interface Outgoing {
   url: string;
@@ -151,7 +154,7 @@ export class Connections {
         const options = { method, headers, agent, ...(IS_NODE && { lookup: this.names.lookup as never }) };
         request = isSecure
           ? https.request(url + target, { ...options, ...(ca ? { ca } : {}) }, receive)
-          : http.request(url + target, options, receive);
+          : http.request(url + target, needsWholeUrl() ? { ...options, path: url + target } : options, receive);
         request.on("error", fail);
         if (progress.expects) {
           request.on("continue", () => {

@@ -40,7 +40,7 @@ export interface Finish {
 }
 
 /** The time between that many attempts and the next. */
-export function pauseAfter(attempts: number, threshold: number): number {
+function pauseAfter(attempts: number, threshold: number): number {
   return threshold * 0.75 * 2 ** Math.max(attempts - PROMPT_ATTEMPTS, 0);
 }
 

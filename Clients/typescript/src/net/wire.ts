@@ -5,6 +5,8 @@ export interface Answers {
   claimFromBoards: { jobs: WireJob[] };
   countJobs: { count: number };
   exchange: { outcomes: WireOutcome[] };
+  followJob: { entries: WireOutputEntry[]; cursor: number };
+  getAnswer: { state: "pending" | "answered" | "refused" | "unanswered" | "trashed"; job: string; value: unknown };
   getCaller: { principal: string | null; roles: ("read" | "post" | "work" | "admin" | "cancel" | "schedule" | "signal")[];
     boards?: string[] | null; who_prefix?: string | null };
   keepSession: { session: number; expires_in_ms: number; fences: number[];
@@ -43,8 +45,8 @@ export interface WireJob {
   parents?: string[] | null; parent_group?: string | null; after_unknown_group?: boolean | null; posted_by?: string | null;
   on_trash?: WireTrashHook | null; on_trash_job?: string | null; called_by?: WireJobLink | null;
   suspended?: WireSuspension | null; steps?: WireStep[] | null; signals?: WireSignal[] | null; omitted_steps?: number | null;
-  overcome_failures?: number | null; lost_signals?: number | null; strict?: string | null; held?: WireHold | null;
-  warnings?: string[] | null; duplicate?: boolean | null; partial?: boolean | null; gone?: boolean | null;
+  overcome_failures?: number | null; step_failures?: number | null; lost_signals?: number | null; strict?: string | null;
+  held?: WireHold | null; warnings?: string[] | null; duplicate?: boolean | null; partial?: boolean | null; gone?: boolean | null;
   may_be_outdated?: boolean | null;
 }
 
@@ -52,6 +54,12 @@ export interface WireOutcome {
   error?: WireError | null; posted?: WirePostedJob[] | null; jobs?: WireJob[] | null;
   state?: "UNCLAIMED" | "CLAIMED" | "COMPLETE" | "TRASHED" | null; follow_ups?: string[] | null; lease_until?: string | null;
   lost_signals?: number | null; job?: WireJob | null;
+}
+
+export interface WireOutputEntry {
+  kind: "value" | "void" | "dropped" | "end"; position: number; time?: string | null; topic?: string | null;
+  step?: string | null | null; attempt?: number | null; value?: unknown; from?: number | null;
+  state?: "UNCLAIMED" | "CLAIMED" | "COMPLETE" | "TRASHED" | null; successor?: string | null;
 }
 
 export interface WireGroupPolicy {
@@ -81,7 +89,7 @@ export interface WireStep {
   state: "pending" | "done" | "failed" | "timed_out" | "unstored" | "reopened" | "withdrawn"; value: unknown; started_on: string;
   ended_on: string | null; until?: string | null; signal?: string | null; child?: WireJobLink | null; referenced?: boolean | null;
   order?: number | null; digest?: string | null; race?: number | null; unhandled?: boolean | null; late?: boolean | null;
-  handled?: boolean | null; duration_ms?: number | null; attempt_of?: string | null;
+  handled?: boolean | null; duration_ms?: number | null; attempt_of?: string | null; request?: string | null;
 }
 
 export interface WireEvent {
@@ -112,7 +120,7 @@ export interface WireSuspension {
 }
 
 export interface WireSignal {
-  name: string; value: unknown; sent_on: string;
+  name: string; value: unknown; sent_on: string; request?: string | null;
 }
 
 export interface WireHold {

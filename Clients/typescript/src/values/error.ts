@@ -32,7 +32,11 @@ export type ErrorCode =
   | "job_failed"
   // A step has failed for good, and its error is recorded.
   | "step_failed"
-  // A wait for a result or a signal has run out, or a run has exceeded its time limit.
+  // The handler has refused a request. `details.reason` says why.
+  | "request_refused"
+  // The job has ended, continued or gone to the trash without answering a request.
+  | "unanswered"
+  // A wait for a result, an answer or a signal has run out, or a run has exceeded its time limit.
   | "timeout"
   // Reasons of `run.signal`.
   | "claim_lost"
@@ -85,11 +89,20 @@ export const isTransient = (error: unknown): boolean => hasCode(error, "unavaila
 export const isDenied = (error: unknown): boolean => hasCode(error, "unauthorized", "forbidden");
 export const isLoss = (error: unknown): boolean => hasCode(error, "not_owner", "not_claimed", "stale_fence", "session_expired");
 
+const TRACEBACK = "Traceback (most recent call last)";
+
+/** In format 6, a child's step has only the last 1 KiB, from the start of a character. */
+function isCutTraceback(text: string): boolean {
+  const bytes = new TextEncoder().encode(text).length;
+  return bytes >= 1021 && bytes <= 1024 && !/^\S+: /.test(text) && /^ {2}.*\n\S/m.test(text);
+}
+
 /** For a trashed job or child. Its message has the first line of the failure. */
 export function jobFailed(what: string, failure: unknown, details: object = {}): JobboardError {
   const lines = typeof failure === "string" ? failure.trim().split("\n") : [];
-  // Python's tracebacks end with their error.
-  const line = lines[0]?.startsWith("Traceback") ? lines.at(-1) : lines[0];
+  // Python's workers up to 0.6.0 and scripts store a traceback, which ends with its error.
+  const isTraceback = lines[0]?.startsWith(TRACEBACK) || (typeof failure === "string" && isCutTraceback(failure));
+  const line = isTraceback ? lines.filter((each) => /^\S/.test(each)).at(-1) : lines[0];
   const fate = failure === "cancelled" ? "was cancelled" : `is in the trash${line ? `: ${line}` : ""}`;
   return new JobboardError("job_failed", `${what} ${fate}`, { details: { ...details, failure } });
 }

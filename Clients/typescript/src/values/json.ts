@@ -7,6 +7,9 @@ import { byteLength, messageOf } from "./text.js";
 
 /** The most for details, results and steps. */
 export const VALUE_BYTES = 1 << 20;
+/** The most for a signal or an answer, and for an emitted value. */
+export const SIGNAL_BYTES = 64 << 10;
+export const EMITTED_BYTES = 64 << 10;
 const MAX_DEPTH = 128;
 /** It may also match inside a string, which only costs time. Engines search five times as fast without `{16}`. */
 const LONG_INTEGER = new RegExp(`(?:^|[\\s:,[-])${"\\d".repeat(16)}`);
@@ -68,7 +71,16 @@ function integer(digits: string): bigint | number {
   }
 }
 
-/** Like `JSON.stringify`, but it writes a `bigint`, and throws `invalid_argument` for `NaN`, a `Map` and the like. */
+/**
+ * Like `JSON.stringify`, but with the rules for details, results, steps and signals.
+ *
+ * A `bigint` is written exactly, so a small one arrives as a `number`. A `number` beyond ±2^53 gets an exponent, and stays a
+ * `number`. A `Date`, or another object with `toJSON`, arrives as that JSON; details may have one only if their task has a
+ * schema.
+ *
+ * It throws `invalid_argument` for `NaN`, `Infinity`, a function, or an instance of any other class, such as a `Map` or a
+ * `Buffer`. It also refuses text with half of a surrogate pair, which `toWellFormed()` repairs.
+ */
 export function stringifyJson(value: unknown): string {
   return encode(value, "the value", Infinity);
 }

@@ -42,16 +42,27 @@ export function messageOf(error: unknown): string {
   return isError(error) ? String(error.message) : typeof error === "string" ? error : shown(error);
 }
 
+/** Readers take the first line for the type and message. A stack's may have neither, and lacks the name of a subclass. */
+function withStack({ name, message, stack = "", constructor: own }: Error): string {
+  const type = (name === "Error" && own?.name) || name;
+  const text = message ? `: ${message}` : "";
+  const start = stack.search(/: |\n|$/);
+  const hasHead = stack.startsWith(text, start) && !stack.startsWith(" ");
+  return `${type}${text}${hasHead ? stack.slice(start + text.length) : `\n${stack}`}`.trim();
+}
+
+/** Text for a log, whose control characters a terminal would obey. */
+export function printable(text: string): string {
+  return text.replace(/(?![\n\t])[\p{Cc}\p{Bidi_Control}]/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
+
 /** Anything that was thrown, with its stack and causes. Its other properties are left out, since they may hold secrets. */
 export function describe(error: unknown, depth = 0): string {
   try {
     if (!isError(error)) return messageOf(error);
-    const head = `${error.name}: ${error.message}`;
-    const stack = String(error.stack ?? "");
     const causes = [...(error instanceof AggregateError ? error.errors.slice(0, 3) : []), error.cause];
     const known = depth < 4 ? causes.filter((cause) => cause !== undefined) : [];
-    const own = stack.includes(error.message) && stack ? stack : `${head}\n${stack}`.trim();
-    return [own, ...known.map((cause) => describe(cause, depth + 1))].join("\nCaused by: ");
+    return [withStack(error), ...known.map((cause) => describe(cause, depth + 1))].join("\nCaused by: ");
   } catch {
     return "an error that can't be described";
   }

@@ -16,12 +16,15 @@ import { Execution } from "./execution.js";
 import { outcomeStep, startOfOutcomeStep, withOutcome } from "./kept-outcomes.js";
 import type { Claim, Ledger } from "./ledger.js";
 import type { Observer, Surroundings } from "./observer.js";
+import type { Outlet } from "./outlet.js";
+import { type Emitted, OutputBuffer } from "./output-buffer.js";
 import type { Session } from "./session.js";
 import type { WindUps } from "./wind-ups.js";
 
 /** What an assignment needs of its worker. */
 export interface WorkerCallbacks extends Surroundings {
   readonly windUps: WindUps;
+  readonly outlet: Outlet;
   readonly tasks: ReadonlyMap<string, Rules>;
   /** Logs an error, unless one with this topic has been logged. */
   complainOnce(topic: string, message: string): void;
@@ -31,6 +34,7 @@ export interface WorkerCallbacks extends Surroundings {
 
 /** The shell's side of one claim: its run, its reports and its entry in the ledger. */
 export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Receiver {
+  output: OutputBuffer | undefined;
   readonly #worker: WorkerCallbacks;
   readonly #ledger: Ledger;
   #execution: Execution | undefined;
@@ -64,28 +68,37 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
 
   end(reason: JobboardError): void {
     if (reason.code === "worker_stopped") this.#doubt ??= "stopped";
+    if (reason.code === "claim_lost") this.output?.discard();
     this.#execution?.abort(reason);
   }
 
   report(ending: Ending): void {
     const marked = ending.action === "hold" ? { ...ending, steps: [...missingMark(this.job), ...ending.steps] } : ending;
-    this.#worker.exchange.submit(operationOf(this.job, marked), Repeat.Fenced, this);
+    this.#submit(operationOf(this.job, marked), this, this.output?.flush());
   }
 
   keep(ending: Consume, isInStep: boolean): void {
     const request = isInStep
       ? operation(this.job, "record", recordMembers([outcomeStep(ending)], this.job.board))
       : operation(this.job, "extend", `,"checkpoint":${withOutcome(ending)}`);
-    this.#worker.exchange.submit(request, Repeat.Fenced, {
+    const receiver: Receiver = {
       resolve: () => this.#worker.tell((core, now) => core.kept(this, undefined, now)),
       reject: (error) => {
         if (isLoss(error)) this.#windUp("lost");
         this.#worker.tell((core, now) => core.kept(this, asOwn(error), now));
       },
-    });
+    };
+    this.#submit(request, receiver, this.output?.finalize());
+  }
+
+  /** `output`: the values that must arrive first. */
+  #submit(request: string, receiver: Receiver, output: Promise<void> | undefined): void {
+    if (output) void output.then(() => this.#submit(request, receiver, undefined));
+    else this.#worker.exchange.submit(request, Repeat.Fenced, receiver);
   }
 
   forget(isDoubted: boolean): void {
+    this.output?.discard();
     this.#ledger.remove(this.fence, isDoubted);
     if (isDoubted) this.#windUp(this.#doubt ?? "lost");
   }
@@ -133,6 +146,12 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
       host.limit?.resume();
     }
     if (host.abortReason) throw host.abortReason;
+  }
+
+  emit(value: Emitted): void {
+    if (this.ending || this.isForgotten || this.#doubt === "lost") return;
+    this.output ??= new OutputBuffer(this.#worker.outlet, this.job);
+    this.output.add(value);
   }
 
   progressed(): void {
@@ -191,11 +210,10 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     this.#worker.windUps.ended(this.job, doubt === "stopped", this.#result);
   }
 
-  /** `reported`: how many the cluster has found in the inbox. */
-  #warnOfSignals(reported: number): void {
-    if (!this.#journal && !this.job.signals && !reported) return;
-    const inbox = Math.max(reported, (this.#journal?.inbox ?? this.job.signals ?? []).length);
-    const taken = this.#journal?.unread.filter(({ state }) => state === "done") ?? [];
+  /** `inbox`: how many were lost there. Only the cluster knows which have gone to a successor instead. */
+  #warnOfSignals(inbox: number): void {
+    if (!this.#journal && !inbox) return;
+    const taken = this.#journal?.unreadAtEnd.filter(({ state }) => state === "done") ?? [];
     const losses = [
       inbox > 0 && `${inbox} in its inbox (a loop keeps them with run.continueWith)`,
       taken[0] && `${taken.length} in waits that it has left behind, such as ${shown(taken[0].name)} (race with run.first)`,

@@ -1,30 +1,38 @@
+import { type JobLogger, jobLogger, LOG_TOPIC } from "../log.js";
 import { modelOf } from "../model-of.js";
 import type { Job } from "../models.js";
 import type { Answers } from "../net/wire.js";
 import { checkedJob, type NewJob } from "../new-job.js";
 import type { JobOptions } from "../options.js";
-import type { Run, StepOptions, WaitOptions } from "../run.js";
+import type { JobRequest, Run, StepOptions, WaitOptions } from "../run.js";
 import { Task } from "../task.js";
 import type { Duration } from "../values/durations.js";
 import { invalid, withFinalErrors } from "../values/error.js";
-import { encode, parseJson } from "../values/json.js";
-import { checkKeys, shown } from "../values/text.js";
+import { EMITTED_BYTES, encode, parseJson } from "../values/json.js";
+import { checkedName, checkKeys, shown } from "../values/text.js";
+import { handled } from "../values/waiting.js";
 import type { ChildOptions, Wait, Winner } from "../wait.js";
 import type { Children } from "../workflow/arguments.js";
 import type { CheckpointWriter } from "../workflow/checkpoint-writer.js";
 import { checkedStepName } from "../workflow/core/step-errors.js";
+import { isMark } from "../workflow/core/steps.js";
 import type { Host } from "../workflow/host.js";
 import type { Workflow } from "../workflow/workflow.js";
+import type { Emitted } from "./output-buffer.js";
 
 const PROGRESS_BYTES = 1 << 10;
 
 interface ContextHost extends Host {
   /** That of the calling step, if it has its own. */
   readonly stepSignal: AbortSignal | undefined;
+  /** The run is ending early, and the errors that the handler has got are not those of its work. */
+  readonly isUnwinding: boolean;
+  readonly isReplaying: boolean;
   /** The failures that count towards the job's limit. */
   readonly failures: number;
   readonly workflow: Workflow;
   readonly checkpoints: CheckpointWriter;
+  emit(value: Emitted): void;
   followUp(job: NewJob): void;
   nextRound(details: unknown): NewJob;
 }
@@ -33,6 +41,8 @@ interface ContextHost extends Host {
 export class Context implements Run {
   readonly #execution: ContextHost;
   #job: Job | undefined;
+  #log: JobLogger | undefined;
+  #hasDropped = false;
   #unreported: string | undefined;
   #reporting: Promise<unknown> | undefined;
 
@@ -73,7 +83,39 @@ export class Context implements Run {
     return this.#execution.checkpoints.value;
   }
 
+  get isReplaying(): boolean {
+    return this.#execution.isReplaying;
+  }
+
+  get log(): JobLogger {
+    this.#log ??= jobLogger((line) => (this.isReplaying ? undefined : this.#emit(LOG_TOPIC, line)));
+    return this.#log;
+  }
+
+  emit(topic: string, value: unknown): void {
+    withFinalErrors(() => {
+      if (checkedName(topic, "a topic").startsWith("$")) throw invalid(`a topic can't begin with "$"; got ${shown(topic)}`);
+      this.#emit(topic, encode(value, "an emitted value", EMITTED_BYTES));
+    });
+  }
+
+  #emit(topic: string, text: string): void {
+    const execution = this.#execution;
+    const { steps, replay } = execution.workflow;
+    const { step, isOver } = steps.caller ?? {};
+    if (isOver) {
+      if (!this.#hasDropped) execution.warn(`drops what the step ${shown(step?.name)} emits or logs after its attempt has ended`);
+      this.#hasDropped = true;
+    } else if (step || topic === LOG_TOPIC) execution.emit({ topic, text, step: step?.name });
+    // No later run would emit it at this point, so it must not be counted.
+    else if (!execution.isUnwinding) {
+      const count = replay.emit(topic);
+      if (count !== undefined) execution.emit({ topic, text, step: undefined, count });
+    }
+  }
+
   saveCheckpoint(given: unknown): Promise<void> {
+    if (this.#execution.isUnwinding) return handled(Promise.reject(this.#execution.abortReason));
     return this.#execution.busy(async () => {
       if (given === undefined || given === null) throw invalid("a checkpoint needs a value; to start over, save one such as {}");
       const value = parseJson(encode(given, "the checkpoint"));
@@ -82,6 +124,7 @@ export class Context implements Run {
   }
 
   progress(value: unknown): Promise<void> {
+    if (this.#execution.isUnwinding) return Promise.resolve();
     return this.#execution.busy(async () => {
       const isQueued = this.#unreported !== undefined;
       const report = () => {
@@ -89,7 +132,9 @@ export class Context implements Run {
         this.#unreported = undefined;
         return this.#execution.write("extend", `,"progress":${text}`);
       };
-      this.#unreported = encode(value, "the progress", PROGRESS_BYTES);
+      const given = encode(value, "the progress", PROGRESS_BYTES);
+      if (this.isReplaying || (this.#execution.isUnwinding && !this.#execution.workflow.steps.caller)) return;
+      this.#unreported = given;
       // One at a time, and then only the latest, since a loop may not await them.
       if (!isQueued) this.#reporting = this.#reporting ? this.#reporting.then(report, report) : report();
       await this.#reporting;
@@ -106,6 +151,8 @@ export class Context implements Run {
       let cursor: string | null = null;
       do {
         const page: Answers["listParents"] = await this.#execution.read("parents", { cursor, limit: 1000 });
+        // An `onTrash` job might take the marks for work to undo.
+        for (const job of page.jobs) if (job.steps) job.steps = job.steps.filter((step) => !isMark(step));
         jobs.push(...modelOf<Job[]>(page.jobs));
         cursor = page.cursor;
       } while (cursor !== null);
@@ -125,6 +172,10 @@ export class Context implements Run {
     return this.#given(this.#execution.workflow.waitFor(name, options)) as Promise<Value>;
   }
 
+  nextRequest<Value>(name: string, options: WaitOptions = {}): Promise<JobRequest<Value> | undefined> {
+    return this.#given(this.#execution.workflow.nextRequest(name, options)) as Promise<JobRequest<Value> | undefined>;
+  }
+
   call<Result>(name: string, what: unknown, third?: unknown, fourth?: unknown): Promise<Result> {
     const plan = (): Children => {
       const { detach, ...options } = ((what instanceof Task ? fourth : third) ?? {}) as JobOptions & ChildOptions;
@@ -132,7 +183,7 @@ export class Context implements Run {
       const job = what instanceof Task ? what.job(third, options) : checkedJob(what);
       return [(position) => (position === 0 ? name : undefined), [job], detach];
     };
-    return this.#given(this.#execution.workflow.call(plan).then(([result]) => result as Result));
+    return this.#called(this.#execution.workflow.call(plan).then(([result]) => result as Result));
   }
 
   callAll<Results>(name: string, jobs: readonly NewJob[], options: ChildOptions = {}): Promise<Results> {
@@ -142,7 +193,7 @@ export class Context implements Run {
       if (!Array.isArray(jobs)) throw invalid(`callAll takes an array of jobs; got ${shown(jobs)}`);
       return [(position) => `${name}[${position}]`, Array.from(jobs, checkedJob), options.detach, name];
     };
-    return this.#given(this.#execution.workflow.call(plan)) as Promise<Results>;
+    return this.#called(this.#execution.workflow.call(plan)) as Promise<Results>;
   }
 
   first<Waits extends readonly Wait[]>(name: string, ...waits: Waits): Promise<Winner<Waits>> {
@@ -155,6 +206,10 @@ export class Context implements Run {
 
   version(name: string): Promise<boolean> {
     return this.#execution.workflow.version(name);
+  }
+
+  #called<T>(outcome: Promise<T>): Promise<T> {
+    return this.#execution.workflow.unawaited.track(this.#given(outcome));
   }
 
   #given<T>(outcome: Promise<T>): Promise<T> {

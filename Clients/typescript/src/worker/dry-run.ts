@@ -91,6 +91,7 @@ function reasonToHold(job: WireJob, rules: Rules, link: Link, isLive: boolean): 
       failures: 0,
       claimedAt: Infinity,
       markLast: async () => {},
+      emit: ignore,
       progressed: ignore,
       recordLate: async () => false,
       lacksRoom: ignore,
@@ -106,7 +107,7 @@ function reasonToHold(job: WireJob, rules: Rules, link: Link, isLive: boolean): 
         else resolve(undefined);
       },
     };
-    const around = { link, exchange: link.exchange, middleware: [], skipped: {}, isStopping: true };
+    const around = { link, exchange: link.exchange, middleware: [], stepMiddleware: [], skipped: {}, isStopping: true };
     const claimed = { ...job, fence: job.fence ?? 0, called_by: null } as ClaimedJob;
     const run = new DryRun(around, claimed, { ...rules, timeout: rules.timeout ?? TIMEOUT }, observer);
     Object.assign(run, { isLive, onUnreadable: giveUp });

@@ -9,10 +9,13 @@ import { ignore } from "../values/waiting.js";
 import { Session, type SessionOwner } from "./session.js";
 import type { WorkerSettings } from "./settings.js";
 
-/** Deno may not be allowed to ask. */
+type Deno = { permissions: { querySync(permission: object): { state: string } } };
+
+/** Without the permission, Deno would stop at a question to the terminal. */
 function host(): string {
+  const { Deno: deno } = globalThis as { Deno?: Deno };
   try {
-    return hostname();
+    return !deno || deno.permissions.querySync({ name: "sys", kind: "hostname" }).state === "granted" ? hostname() : "worker";
   } catch {
     return "worker";
   }

@@ -17,13 +17,14 @@ import type { NewStep } from "../workflow/core/steps.js";
 import type { Host } from "../workflow/host.js";
 import { TimeLimit } from "../workflow/time-limit.js";
 import { Workflow } from "../workflow/workflow.js";
-import { type Write, writeGuard } from "../writes.js";
+import { type Write, type WriteGuard, writeGuard } from "../writes.js";
 import { Context } from "./context.js";
 import { abandon, type Ending, endingFor, endingWith, type FollowUp, fateOf, holdFor, operation, trash } from "./endings.js";
 import { followUpOf, NO_FOLLOW_UPS } from "./follow-ups.js";
 import { keepTrying } from "./keep-trying.js";
-import { throughMiddleware } from "./middleware.js";
+import { throughMiddleware, throughStepMiddleware } from "./middleware.js";
 import type { Observer, Surroundings } from "./observer.js";
+import type { Emitted } from "./output-buffer.js";
 import { mayBeCompensated } from "./wind-ups.js";
 import { checkWrite, type Effect, outsideStep } from "./write-rules.js";
 
@@ -90,12 +91,20 @@ export class Execution implements Host {
     return this.#controller.signal;
   }
 
+  get isUnwinding(): boolean {
+    return this.abortReason instanceof Suspended || this.#steps?.isUnwinding === true;
+  }
+
+  get isReplaying(): boolean {
+    return Boolean(this.claimed.steps?.length) && this.workflow.replay.catchingUp.isReplaying && !this.workflow.steps.caller;
+  }
+
   get stepSignal(): AbortSignal | undefined {
     return this.#steps?.steps.enclosing?.signal;
   }
 
   followUp(job: NewJob): void {
-    const followUp = followUpOf(job, this.#followUps?.length ?? 0, this, this.#steps);
+    const followUp = followUpOf(job, this.#followUps ?? [], this, this.#steps);
     this.#followUps ??= [];
     this.#followUps.push(followUp);
     if (job.check) void this.busy(() => job.check as Promise<unknown>).catch((error) => this.#refuse(error));
@@ -140,7 +149,21 @@ export class Execution implements Host {
 
   write(action: string, members: string, waitsForRoom = true): Promise<unknown> {
     const text = operation(this.claimed, action, members);
-    return keepTrying(() => this.#around.exchange.perform(text, Repeat.Fenced), this, this.#observer, waitsForRoom);
+    const send = () => keepTrying(() => this.#around.exchange.perform(text, Repeat.Fenced), this, this.#observer, waitsForRoom);
+    return (action === "record" ? this.#observer.output?.flush()?.then(send) : undefined) ?? send();
+  }
+
+  emit(value: Emitted): void {
+    this.#observer.emit(value);
+  }
+
+  finalizeOutput(): Promise<void> | undefined {
+    return this.#observer.output?.finalize();
+  }
+
+  throughStepMiddleware(name: string, number: number, start: () => Promise<unknown>): Promise<unknown> | undefined {
+    const all = this.#around.stepMiddleware;
+    return all.length > 0 ? throughStepMiddleware(all, { run: this.#run, name, number }, start) : undefined;
   }
 
   async read<Answer>(route: string, query: Record<string, unknown>): Promise<Answer> {
@@ -184,10 +207,6 @@ export class Execution implements Host {
   fail(error: unknown): void {
     const verdict = abandon({ failure: describe(error), delay_ms: this.rules.delay(this.failures, error, this) });
     this.#observer.timedOut(verdict, new JobboardError("claim_lost", `the run can't go on: ${messageOf(error)}`));
-  }
-
-  holdNow(reason: string): void {
-    this.#observer.timedOut({ action: "hold", reason, steps: [] }, new JobboardError("timeout", reason));
   }
 
   /** The handler is about to write through an app. */
@@ -244,23 +263,31 @@ export class Execution implements Host {
   #invoke(): void {
     const { handler, schema, atMostOnce } = this.rules;
     const own = this.claimed.details;
-    const guard = (write: Write) => this.checkWrite(write);
+    const guard: WriteGuard = (write) => this.checkWrite(write);
+    if (this.claimed.traceparent) guard.traceparent = this.claimed.traceparent;
     const call = (details: unknown) => writeGuard.run(guard, () => handler?.(details, this.#run));
     try {
       let ready = schema && checkedDetails(this, schema, this.rules);
       // The mark comes last, since a job whose details don't fit may return to the board.
       if (atMostOnce) ready = Promise.resolve(ready ?? own).then((details) => this.#observer.markLast(this).then(() => details));
       const result = ready ? ready.then(call) : call(own);
-      if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") this.#leaveHandler(true, result);
-      else {
-        Promise.resolve(result).then(
-          (value) => this.#leaveHandler(true, value),
-          (error) => this.#leaveHandler(false, error),
-        );
-      }
+      if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") this.#returned(result);
+      else this.#await(Promise.resolve(result));
     } catch (error) {
       this.#leaveHandler(false, error);
     }
+  }
+
+  #await(result: Promise<unknown>): void {
+    result.then(
+      (value) => this.#returned(value),
+      (error) => this.#leaveHandler(false, error),
+    );
+  }
+
+  #returned(value: unknown): void {
+    if (!this.#steps || this.#steps.unawaited.isEmpty) this.#leaveHandler(true, value);
+    else this.#await(this.#steps.unawaited.join().then(() => value));
   }
 
   /** Only the first call counts, since a handler may go on after its job was suspended. */
@@ -302,7 +329,8 @@ export class Execution implements Host {
       return;
     }
     this.cancelTimers();
-    const steps = this.#steps;
+    // Code without steps may not fit the job's either.
+    const steps = this.claimed.steps?.length ? this.workflow : this.#steps;
     const finish = (ending: Ending = abandon({ unstarted: true })) =>
       this.#observer.finished(ending, steps?.replay.journal, value);
     if (!steps) finish(this.#endingOf(hasSucceeded, value));
@@ -310,7 +338,7 @@ export class Execution implements Host {
       void steps.parking.ending().then(finish);
     else {
       const ending = this.#endingOf(hasSucceeded, value);
-      void steps.prepare(fateOf(ending), hasSucceeded ? undefined : value).then(() => finish(ending));
+      void steps.parking.prepare(fateOf(ending), hasSucceeded ? undefined : value).then((hold) => finish(hold ?? ending));
     }
   }
 

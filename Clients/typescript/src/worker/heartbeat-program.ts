@@ -60,7 +60,9 @@ async function main(): Promise<void> {
   /** How many connections each host has had. Each begins with the next address, since the last one's node may be frozen. */
   const connections = new Map<string, number>();
   function lookup(host: string, options: LookupOptions, callback: Callback): void {
-    const known = orders?.addresses.get(host) ?? found.get(host);
+    // Either thread may have the newer addresses.
+    const both = [...(found.get(host) ?? []), ...(orders?.addresses.get(host) ?? [])];
+    const known = both.length > 0 ? [...new Map(both.map((each) => [each.address, each])).values()] : undefined;
     const count = connections.get(host) ?? 0;
     connections.set(host, count + 1);
     let isAnswered = false;
@@ -107,6 +109,9 @@ async function main(): Promise<void> {
     const asked = url;
     const isSecure = url.startsWith("https:");
     const options = requestOptions(orders, isSecure);
+    const target = `${url}/v1/sessions/${session}`;
+    // As in net/http.ts, this keeps Bun from the proxy.
+    if (process.versions.bun && !isSecure && (process.env.HTTP_PROXY || process.env.http_proxy)) options.path = target;
     isOwed = true;
     let isOver = false;
     const end = (status: number | "silent" | "failed" | undefined, isSick = false) => {
@@ -121,7 +126,7 @@ async function main(): Promise<void> {
         report({ session, age: performance.now() - sent });
       } else if (status !== "silent" && isOwed && triesLeft > 0) beat(triesLeft - 1);
     };
-    const request = (isSecure ? https : http).request(`${url}/v1/sessions/${session}`, options, (response) => {
+    const request = (isSecure ? https : http).request(target, options, (response) => {
       response.on("error", () => {}).resume();
       end(response.statusCode, "jobboard-sick" in response.headers);
     });

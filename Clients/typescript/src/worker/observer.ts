@@ -2,19 +2,21 @@
 
 import type { Link } from "../link.js";
 import type { Exchange } from "../net/exchange.js";
-import type { Middleware } from "../run.js";
+import type { Middleware, StepMiddleware } from "../run.js";
 import type { JobboardError } from "../values/error.js";
 import type { Journal } from "../workflow/core/journal.js";
 import type { Skipped } from "../workflow/core/planner.js";
 import type { NewStep } from "../workflow/core/steps.js";
 import type { Host } from "../workflow/host.js";
 import type { Ending } from "./endings.js";
+import type { Emitted, OutputBuffer } from "./output-buffer.js";
 
 /** What the runs of one worker share. */
 export interface Surroundings {
   readonly link: Link;
   readonly exchange: Exchange;
   readonly middleware: readonly Middleware[];
+  readonly stepMiddleware: readonly StepMiddleware[];
   readonly skipped: Skipped;
   readonly isStopping: boolean;
 }
@@ -24,6 +26,9 @@ export interface Observer {
   readonly failures: number;
   /** By `performance.now`. */
   readonly claimedAt: number;
+  /** Set once the run has emitted something. */
+  readonly output?: OutputBuffer | undefined;
+  emit(value: Emitted): void;
   /** Makes this claim the job's last. If it rejects, the handler must not start, and the run has its ending. */
   markLast(host: Host): Promise<void>;
   progressed(): void;

@@ -1,7 +1,7 @@
 import type { Link } from "../link.js";
 import type { WorkOptions } from "../options.js";
 import type { Rules } from "../rules.js";
-import type { Middleware } from "../run.js";
+import type { Middleware, StepMiddleware } from "../run.js";
 import { toMilliseconds } from "../values/durations.js";
 import { variable } from "../values/environment.js";
 import { invalid } from "../values/error.js";
@@ -15,6 +15,7 @@ export interface ServedApp {
   readonly link: Link;
   readonly tasks: ReadonlyMap<string, Rules>;
   readonly middleware: readonly Middleware[];
+  readonly stepMiddleware: readonly StepMiddleware[];
 }
 
 /** A worker's options, checked and with their defaults. */

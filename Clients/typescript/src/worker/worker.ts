@@ -7,7 +7,7 @@ import { Repeat } from "../net/operation.js";
 import type { WireJob } from "../net/wire.js";
 import type { WorkOptions } from "../options.js";
 import type { Rules } from "../rules.js";
-import type { Middleware } from "../run.js";
+import type { Middleware, StepMiddleware } from "../run.js";
 import { hasCode, isDenied, JobboardError } from "../values/error.js";
 import { members } from "../values/json.js";
 import { messageOf } from "../values/text.js";
@@ -21,6 +21,7 @@ import { WorkerCore } from "./core/core.js";
 import { abandon } from "./endings.js";
 import { defaultName, openSession } from "./enrolment.js";
 import { HeartbeatThread } from "./heartbeat-thread.js";
+import { Outlet } from "./outlet.js";
 import type { Session } from "./session.js";
 import { type ServedApp, settingsOf, type WorkerSettings } from "./settings.js";
 import { WaitingClaims } from "./waiting-claims.js";
@@ -30,9 +31,11 @@ import { WindUps } from "./wind-ups.js";
 export class Worker implements WorkerCallbacks {
   readonly link: Link;
   readonly middleware: readonly Middleware[];
+  readonly stepMiddleware: readonly StepMiddleware[];
   readonly skipped: Skipped;
   readonly tasks: ReadonlyMap<string, Rules>;
   readonly windUps: WindUps;
+  readonly outlet: Outlet;
   /** Its own, so that large jobs don't hold up the app's posts. It is replaced once the worker's name is known. */
   exchange: Exchange;
   readonly #settings: WorkerSettings;
@@ -56,7 +59,9 @@ export class Worker implements WorkerCallbacks {
     this.#core = new WorkerCore({ ...this.#settings, tasks: app.tasks, seed: Math.random() }, performance.now());
     this.link = app.link;
     this.middleware = app.middleware;
+    this.stepMiddleware = app.stepMiddleware;
     this.skipped = skipped;
+    this.outlet = new Outlet(app.link);
     this.windUps = new WindUps(app.link.cluster);
     this.exchange = app.link.exchange;
     this.#waitingClaims = new WaitingClaims(app.link.cluster, this.#stopping.signal);
@@ -75,6 +80,7 @@ export class Worker implements WorkerCallbacks {
       this.#tick();
     });
     stopListening();
+    this.outlet.close();
     await this.#connecting;
     const closing = [this.#session?.close().then(() => this.windUps.close())];
     if (this.exchange !== this.link.exchange) {
@@ -158,6 +164,7 @@ export class Worker implements WorkerCallbacks {
     if (this.#who === undefined) {
       this.#who = this.#settings.who ?? (await defaultName(cluster, signal));
       this.windUps.who = this.#who;
+      this.outlet.who = this.#who;
       this.exchange = new Exchange(cluster, { who: this.#who });
     }
     await abortable(heartbeats.ready, signal);

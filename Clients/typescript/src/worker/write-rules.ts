@@ -11,7 +11,7 @@ import type { Write } from "../writes.js";
 export type Effect = Exclude<Write, "other">;
 
 const REMEDIES = {
-  post: 'post it in a step, as in run.step("mail", async () => (await mail.post(…)).uuid), or use run.followUp',
+  post: 'post it in a step, as in run.step("mail", () => mail.post(…)), or use run.followUp',
   signal: 'send it in a step, as in run.step("notify", () => job.signal(…)), or from a job of run.followUp',
 };
 

@@ -2,16 +2,16 @@
 
 import { randomUUID } from "node:crypto";
 import { types } from "node:util";
-import { checkedJob, type NewJob } from "../new-job.js";
+import { checkedJob, isEmpty, type NewJob, unkeyable } from "../new-job.js";
 import type { WaitOptions } from "../run.js";
 import { type Duration, timestamp, toMilliseconds } from "../values/durations.js";
 import { invalid } from "../values/error.js";
 import { checkedName, checkKeys, shown } from "../values/text.js";
 import type { Wait } from "../wait.js";
-import { digestOf } from "./core/children.js";
+import { digestOf, fingerprintOf } from "./core/children.js";
 import { called, type Member, once, timed } from "./core/members.js";
 import type { NameAt } from "./core/planner.js";
-import { checkedStepName } from "./core/step-errors.js";
+import { checkedStepName, misuse } from "./core/step-errors.js";
 import { MAX_AT_ONCE } from "./core/steps.js";
 import type { Host } from "./host.js";
 
@@ -44,8 +44,12 @@ export function signalOf(name: string, options: WaitOptions): Member {
 export function childMaker(host: Host): (job: NewJob, detach: boolean | undefined) => Member {
   const trace = once(() => host.trace());
   return (job, detach) => {
-    const text = () => job.encode(randomUUID(), trace());
-    return called({ detach, text, digest: () => digestOf(job), board: () => host.link.boardOf(job) });
+    const text = () => {
+      if (job.hasConstantKey && !isEmpty(job.details)) throw misuse(unkeyable(job, "child"));
+      return job.encode(randomUUID(), trace());
+    };
+    const board = () => host.link.boardOf(job);
+    return called({ detach, text, board, digest: () => digestOf(job), fingerprint: () => fingerprintOf(job) });
   };
 }
 

@@ -22,7 +22,10 @@ export class CheckpointWriter {
   }
 
   saveValue(value: unknown): Promise<void> {
+    // The next run goes on from here, and won't emit the earlier values again.
+    const output = this.#host.finalizeOutput();
     return this.#inTurn(async () => {
+      if (output) await output;
       try {
         await this.#save(withValue(this.#job, value), true);
       } catch (error) {

@@ -27,6 +27,8 @@ export interface Host {
   busy<T>(work: () => Promise<T>): Promise<T>;
   /** Sends an operation on the claim. It outlasts an outage for as long as the claim does, and by default a lack of room. */
   write(action: string, members: string, waitsForRoom?: boolean): Promise<unknown>;
+  /** Keeps the next claim from voiding what the run has emitted outside steps. */
+  finalizeOutput(): Promise<void> | undefined;
   read<Answer>(route: string, query: Record<string, unknown>): Promise<Answer>;
   /** The claim is gone. If the job was cancelled, its compensation must still see these results. True if it will. */
   recordLate(steps: readonly NewStep[]): Promise<boolean>;
@@ -37,14 +39,14 @@ export interface Host {
   /** The milliseconds until the run has used this share of its time limit, which may be infinite. */
   timeUntil(share: number): number;
   trace(): string | undefined;
+  /** Calls `start` inside the app's middleware for steps. Undefined if it has none. */
+  throughStepMiddleware(name: string, number: number, start: () => Promise<unknown>): Promise<unknown> | undefined;
   /** Logs a warning, after the job's name and id. */
   warn(message: string): void;
-  /** Logs a step's error, whose stack isn't recorded. */
+  /** Logs an error with its whole stack. */
   logFailure(message: string, error: unknown): void;
   /** Ends the run as a failure, whatever the handler does. */
   fail(error: unknown): void;
-  /** Ends the run and holds the job, without waiting for the open steps. */
-  holdNow(reason: string): void;
   /** Warns of a missing `await`, if the handler has returned. */
   unawaited(what: string): void;
   /** The outcome of a step or wait that begins after the handler is over. */

@@ -1,9 +1,11 @@
+import { members } from "../values/json.js";
 import { afterRealTime } from "../values/time.js";
 import { abortable, ignore } from "../values/waiting.js";
 import type { Plan } from "./core/planner.js";
 import type { Replay } from "./core/replay.js";
-import { batches, type Continue, type Hold, type NewStep, recordMembers, type Suspend } from "./core/steps.js";
-import type { Host } from "./host.js";
+import { stepsBehind } from "./core/step-errors.js";
+import { batches, type Continue, type Hold, MAX_AT_ONCE, type NewStep, recordMembers, type Suspend } from "./core/steps.js";
+import type { Fate, Host } from "./host.js";
 import type { Recorder } from "./recorder.js";
 
 /** The pauses between two reads of the pending steps. */
@@ -81,14 +83,43 @@ export class Parking {
 
   /** The ending of a run that was left at its waits or at `continueWith`, or is held. Undefined if it was cut short. */
   async ending(): Promise<Suspend | Continue | Hold | undefined> {
+    if (this.#replay.continuation && !this.#replay.isCutShort) this.#replay.returned();
     const { hold, isCutShort } = this.#replay;
     if (hold === undefined && !isCutShort) return this.#replay.continuation ?? (await this.#suspension());
-    await this.recordAttempts();
+    await this.#recordAttempts();
     return hold === undefined ? undefined : { action: "hold", reason: hold, steps: [] };
   }
 
+  /** What precedes the ending of a handler that has returned, or has thrown `error`. It may give a hold to send instead. */
+  async prepare(fate: Fate, error: unknown): Promise<Hold | undefined> {
+    // A wait that the handler has left behind may have taken a signal since.
+    if (fate === "result" && this.#replay.journal.unread.some(({ state }) => state === "pending")) await this.#recorder.refresh();
+    const reason = fate === "result" ? this.#replay.returned() : undefined;
+    if (fate !== "result" || reason) await this.#recordAttempts();
+    else await this.#returnUnread();
+    // A restore repeats the failed steps that have made the handler throw.
+    const unhandled = fate === "failure" ? stepsBehind(error).slice(0, MAX_AT_ONCE) : [];
+    if (unhandled.length > 0) await this.#host.write("record", members({ unhandled }), false).catch(ignore);
+    return reason === undefined ? undefined : { action: "hold", reason, steps: [] };
+  }
+
+  /** Puts the signals that the handler hasn't got back into the inbox, from where a successor can get them. */
+  async #returnUnread(): Promise<void> {
+    const { steps, unreadAtEnd: waits } = this.#replay.journal;
+    while (waits.length > 0) {
+      const batch = waits.splice(0, MAX_AT_ONCE);
+      try {
+        await this.#host.write("record", members({ unread: batch.map(({ name }) => name) }));
+      } catch {
+        // A cluster of format 6 refuses it. Otherwise the claim is over.
+        return;
+      }
+      for (const wait of batch) steps.set(wait.name, { ...wait, state: "reopened" });
+    }
+  }
+
   /** A failed attempt counts, even if the job isn't suspended for it. */
-  async recordAttempts(): Promise<void> {
+  async #recordAttempts(): Promise<void> {
     for (const batch of batches(this.#replay.attempts.missing)) await this.#recorder.record(batch).catch(ignore);
   }
 

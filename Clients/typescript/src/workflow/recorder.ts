@@ -2,7 +2,7 @@ import type { Answers, WireStep } from "../net/wire.js";
 import { hasCode, isLoss, JobboardError } from "../values/error.js";
 import { byteLength, messageOf, shown } from "../values/text.js";
 import type { Journal } from "./core/journal.js";
-import { isInternal, isRace, MAX_AT_ONCE, MAX_BYTES, type NewStep, recordMembers } from "./core/steps.js";
+import { batches, isInternal, isMark, isRace, MAX_AT_ONCE, MAX_BYTES, type NewStep, recordMembers } from "./core/steps.js";
 import type { Host } from "./host.js";
 
 interface Request {
@@ -36,10 +36,15 @@ export class Recorder {
 
   /** The steps must fit into one request. */
   record(steps: readonly NewStep[]): Promise<void> {
-    const isKnown = steps.some(({ known }) => known.state !== "pending");
-    const isAlone = !isKnown || isRace(steps);
+    const own = steps.every(isMark) ? steps : steps.filter((step) => !isMark(step));
+    const isKnown = own.some(({ known }) => known.state !== "pending");
+    const isAlone = !isKnown || isRace(steps) || steps.length > 1;
     if (!this.#isWorking) void this.#host.busy(() => this.#work());
     return new Promise((resolve, reject) => this.#queue.push({ steps, isKnown, isAlone, resolve, reject }));
+  }
+
+  async recordAll(steps: readonly NewStep[]): Promise<void> {
+    await Promise.all((steps.length === 1 ? [steps] : batches(steps)).map((batch) => this.record(batch)));
   }
 
   /** Reads the waits that have ended. It never rejects. */
@@ -51,9 +56,11 @@ export class Recorder {
   async resolve(names: readonly string[]): Promise<void> {
     const { steps } = this.#journal;
     for (const name of names) {
-      if (!steps.get(name)?.referenced) continue;
-      for (const step of (await this.#page({ cursor: this.#journal.offset(name), limit: MAX_AT_ONCE })).steps) {
-        if (steps.get(step.name)?.referenced) steps.set(step.name, step);
+      // The marks that the cluster has added may have moved it to a later page.
+      for (let cursor: unknown = this.#journal.offset(name); cursor !== null && steps.get(name)?.referenced; ) {
+        const page = await this.#page({ cursor, limit: MAX_AT_ONCE });
+        for (const step of page.steps) if (steps.get(step.name)?.referenced) steps.set(step.name, step);
+        cursor = page.cursor;
       }
       if (steps.get(name)?.referenced)
         throw new JobboardError("not_found", `the result of the step ${shown(name)} can't be read`);
@@ -77,9 +84,12 @@ export class Recorder {
   }
 
   async #send(requests: Request[]): Promise<void> {
-    const steps = requests.flatMap((request) => request.steps);
+    // Several branches may need the same mark.
+    const byName = new Map(requests.flatMap((request) => request.steps.map((step) => [step.name, step])));
+    const steps = [...byName.values()].filter((step) => !isMark(step) || !this.#journal.steps.has(step.name));
     try {
       const { board } = this.#host.claimed;
+      if (steps.length > 0) this.#journal.beginRecord();
       if (steps.length > 0) await this.#host.write("record", recordMembers(steps, board), requests[0]?.isKnown);
     } catch (error) {
       let isLate = false;
@@ -92,7 +102,7 @@ export class Recorder {
       // A child may return after its last step, so that its caller's compensation sees the result.
       const goesOn = isLate && this.#host.claimed.called_by;
       for (const request of requests) {
-        if (goesOn && request.steps[0]?.known.state === "done") request.resolve();
+        if (goesOn && request.steps.find((step) => !isMark(step))?.known.state === "done") request.resolve();
         else request.reject(error);
       }
       return;

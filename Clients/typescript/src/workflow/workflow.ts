@@ -4,10 +4,9 @@
 // branch that is not being awaited yet would end the process with an unhandled rejection.
 
 import type { NewJob } from "../new-job.js";
-import type { StepOptions, WaitOptions } from "../run.js";
+import type { JobRequest, StepOptions, WaitOptions } from "../run.js";
 import type { Duration } from "../values/durations.js";
 import { final, invalid, isFinal, withFinalErrors } from "../values/error.js";
-import { members } from "../values/json.js";
 import { shown } from "../values/text.js";
 import { handled, ignore } from "../values/waiting.js";
 import type { Wait } from "../wait.js";
@@ -16,17 +15,19 @@ import type { Member } from "./core/members.js";
 import { Mismatch } from "./core/mismatches.js";
 import type { Facts, Plan } from "./core/planner.js";
 import { Replay } from "./core/replay.js";
-import { misuseBehind, stepsBehind } from "./core/step-errors.js";
-import { MAX_AT_ONCE, type RecordedStep } from "./core/steps.js";
-import type { Fate, Host } from "./host.js";
+import { misuseBehind } from "./core/step-errors.js";
+import type { RecordedStep } from "./core/steps.js";
+import type { Host } from "./host.js";
 import { Idling } from "./idling.js";
 import { OpenStep } from "./open-step.js";
 import { Parking } from "./parking.js";
 import { PostponedSteps } from "./postponed-steps.js";
 import { Recorder } from "./recorder.js";
+import { Requests } from "./requests.js";
 import { policyOf, type StepPolicy } from "./step-policy.js";
-import { AGAIN, StepRunner } from "./step-runner.js";
+import { AGAIN, STUCK, StepRunner } from "./step-runner.js";
 import { Turns } from "./turns.js";
+import { Unawaited } from "./unawaited.js";
 
 const never = (): Promise<never> => new Promise(ignore);
 
@@ -37,6 +38,9 @@ export class Workflow {
   readonly postponed: PostponedSteps;
   /** The handler has asked for a step or wait. */
   hasAsked = false;
+  /** The handler has got the reason of the run's abort from a request, and may take that for the request's failure. */
+  isUnwinding = false;
+  readonly unawaited = new Unawaited();
   readonly #host: Host;
   readonly #turns: Turns;
   readonly #recorder: Recorder;
@@ -46,6 +50,7 @@ export class Workflow {
   readonly #deferred = new Map<string, () => void>();
   /** The calls whose callers can't have had their outcome yet. */
   #freshCalls = 0;
+  readonly #requests = new Requests(this);
 
   constructor(host: Host) {
     this.#host = host;
@@ -62,9 +67,17 @@ export class Workflow {
   }
 
   step(name: string, work: () => unknown, options: StepOptions): Promise<unknown> {
-    const step = new OpenStep(name);
+    return this.tracked(this.open(new OpenStep(name), work, options));
+  }
+
+  open(step: OpenStep, work: () => unknown, options: StepOptions = {}): Promise<unknown> {
     step.outer = this.steps.enclosing;
-    return this.forHandler(step.track(this.#step(step, work, options)));
+    return step.track(this.#step(step, work, options));
+  }
+
+  /** The promise for the handler, which the run awaits if the handler doesn't. */
+  tracked<T>(outcome: Promise<T>): Promise<T> {
+    return (this.steps.enclosing ?? this).unawaited.track(this.forHandler(outcome));
   }
 
   /** Every request's outcome passes through this. A handler can catch only what every run would get. */
@@ -72,6 +85,7 @@ export class Workflow {
     const outer = this.steps.enclosing;
     const intercept = (error: unknown) => {
       if (!(error instanceof Mismatch)) {
+        this.isUnwinding ||= this.#host.abortReason !== undefined && !isFinal(error);
         if (!isFinal(error) && !this.#host.abortReason && error !== outer?.signal?.reason) this.#host.fail(error);
         throw error;
       }
@@ -99,7 +113,7 @@ export class Workflow {
         throw invalid('a step takes a name and a function, as in step("charge", () => charge(order))');
       return [policy, this.replay.step(name, this.postponed.isLate, step.outer !== undefined)] as const;
     });
-    for (let outer = step.outer; outer; outer = outer.outer) outer.inner.push(name);
+    step.outer?.encloses(name);
     if (answer.kind === "replay") {
       if (answer.turn) await this.#turns.take(answer.turn);
       return this.replay.replayed(answer.step);
@@ -120,6 +134,8 @@ export class Workflow {
     // A step inside another is part of that one, which has to end.
     const mayBegin = () => step.outer !== undefined || this.replay.mayBegin(this.#host.isStopping);
     if (journal.raised.size > 0 && attempts.count(step.name) === 0 && mayBegin()) await this.steps.markHandled();
+    const marking = !attempts.pause(step.name) && mayBegin() && this.steps.mark(step);
+    if (marking) await marking;
     for (;;) {
       const pause = attempts.pause(step.name);
       if (pause) {
@@ -129,29 +145,42 @@ export class Workflow {
         if (this.#host.isPastHandler && !step.outer) return never();
       }
       if (this.#host.abortReason) throw this.#host.abortReason;
-      if (!mayBegin()) {
+      const outcome = mayBegin() ? await this.#host.busy(() => this.steps.attempt(step, work, policy)) : STUCK;
+      if (outcome === STUCK) {
         this.consider();
         return never();
       }
-      const outcome = await this.#host.busy(() => this.steps.attempt(step, work, policy));
       if (outcome !== AGAIN) return outcome;
     }
   }
 
   async sleep(name: string, time: Duration | Date): Promise<void> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
-    const plan = this.#single(name, () => sleepOf(time));
-    const over = this.#over("names" in plan ? plan : await plan);
+    const chosen = this.#single(name, () => sleepOf(time));
+    const plan = "names" in chosen ? chosen : await chosen;
+    const over = this.#over(plan);
     if (over) await over;
+    this.replay.catchingUp.given(plan.names);
   }
 
-  async waitFor(name: string, options: WaitOptions): Promise<unknown> {
+  waitFor(name: string, options: WaitOptions): Promise<unknown> {
+    return this.#signal(name, options, (plan) => this.#delivered(this.replay.outcome(plan)[0] as RecordedStep));
+  }
+
+  nextRequest(name: string, options: WaitOptions): Promise<JobRequest | undefined> {
+    return this.#signal(name, options, (plan) => {
+      const wait = this.replay.request(plan);
+      return wait && this.#delivered(wait, () => this.#requests.next(name, wait));
+    }) as Promise<JobRequest | undefined>;
+  }
+
+  async #signal(name: string, options: WaitOptions, outcomeOf: (plan: Plan) => unknown): Promise<unknown> {
     if (this.#host.isPastHandler) return this.#host.tooLate();
     const chosen = this.#single(name, () => signalOf(name, options));
     const plan = "names" in chosen ? chosen : await chosen;
     const over = this.#over(plan);
     if (over) await over;
-    return this.#delivered(this.replay.outcome(plan)[0] as RecordedStep);
+    return outcomeOf(plan);
   }
 
   async call(prepare: () => Children): Promise<unknown[]> {
@@ -172,7 +201,7 @@ export class Workflow {
     const plan = this.#beginWait(() => this.replay.planner.first(name, raceOf(this.#host, waits), this.#facts));
     const jobs = waits.map((wait) => (wait.kind === "child" ? wait.job : undefined));
     await this.#overIfValid(plan, jobs);
-    const index = this.replay.winnerOf(name, plan, waits.length);
+    const index = this.replay.winnerOf(plan);
     const step = this.replay.outcome(plan)[0] as RecordedStep;
     if (step.kind === "signal") return { index, value: await this.#delivered(step) };
     return { index, value: step.kind === "sleep" ? undefined : step.value };
@@ -182,6 +211,7 @@ export class Workflow {
     if (this.#host.isPastHandler) return this.#host.tooLate();
     const { details, check } = this.#beginOutsideSteps(prepare);
     if (check) await this.#checked([check]);
+    if (!this.unawaited.isEmpty) await this.unawaited.join();
     this.replay.next ??= details;
     this.postponed.start();
     this.consider();
@@ -198,9 +228,11 @@ export class Workflow {
   async #version(given: string): Promise<boolean> {
     if (this.#host.isPastHandler && !this.steps.enclosing) return this.#host.tooLate();
     const { name, isNew: recorded } = this.#begin(() => this.replay.version(given));
+    const outer = this.steps.enclosing;
     const decide = async () => {
       const isNew = await this.#turns.through(this.replay.decideVersion(name));
-      const stored = this.steps.store(name, "value", isNew);
+      // The duration says that the job's inner steps are marked from here on.
+      const stored = this.steps.store({ name, outer }, "value", isNew, 2);
       if (!isNew) this.#turns.hold(stored);
       return await stored;
     };
@@ -217,7 +249,6 @@ export class Workflow {
 
   #onIdle(hasWaited: boolean): void {
     const answer = this.#host.isPastHandler ? undefined : this.replay.idle(this.#host.isBusy, hasWaited);
-    this.#logWarnings();
     if (answer === "suspend") this.#host.suspend();
     else if (answer === "doubt") this.#idling.wait();
     else if (answer === "attend" || this.parking.holdsUpStep) this.parking.attend();
@@ -230,26 +261,11 @@ export class Workflow {
     for (const step of this.steps.open) step.cancelTimers();
   }
 
-  /** What must precede the ending of a handler that has returned, or has thrown `error`. It never rejects. */
-  async prepare(fate: Fate, error: unknown): Promise<void> {
-    // A wait that the handler has left behind may have taken a signal since.
-    if (fate === "result" && this.replay.journal.unread.some(({ state }) => state === "pending")) await this.#recorder.refresh();
-    if (fate !== "result") await this.parking.recordAttempts();
-    // A restore repeats the failed steps that have made the handler throw.
-    const unhandled = fate === "failure" ? stepsBehind(error).slice(0, MAX_AT_ONCE) : [];
-    if (unhandled.length > 0) await this.#host.write("record", members({ unhandled }), false).catch(ignore);
-  }
-
   get #facts(): Facts {
     const { hasWaits, turns, postponement } = this.replay;
     const hasOtherBranches =
       this.#freshCalls > 1 || this.steps.open.size > 0 || hasWaits || !turns.isEmpty || !!postponement.wakeUp;
     return { now: Date.now(), hasOtherBranches, skipped: this.#host.skipped };
-  }
-
-  #logWarnings(): void {
-    if (this.replay.warnings.length === 0) return;
-    for (const { message } of this.replay.warnings.splice(0)) this.#host.warn(message);
   }
 
   #noteRequest(): void {
@@ -278,7 +294,7 @@ export class Workflow {
         throw error;
       } finally {
         if (this.#deferred.size > 0) for (const name of this.replay.takeReleased()) this.#deferred.get(name)?.();
-        this.#logWarnings();
+        for (const { message } of this.replay.planner.warnings.splice(0)) this.#host.warn(message);
       }
     });
   }
@@ -319,7 +335,7 @@ export class Workflow {
   #over(plan: Plan): Promise<unknown> | undefined {
     const answer = this.replay.advance(plan);
     if (answer === "replay") return this.#turnOf(plan);
-    if (answer === "record") return this.#recorder.record(plan.missing).then(() => this.#turnOf(plan));
+    if (answer === "record") return this.#recorder.recordAll(this.replay.stepsOf([plan])).then(() => this.#turnOf(plan));
     return this.#parked(plan, () => this.#turnOf(plan));
   }
 
@@ -338,9 +354,9 @@ export class Workflow {
   }
 
   /** Gives a signal's value to the handler. A job that is about to continue leaves the signal to its next round. */
-  #delivered(step: RecordedStep): unknown {
+  #delivered(step: RecordedStep, outcome = () => step.value): unknown {
     if (this.replay.next !== undefined) return never();
     if (!this.#host.isPastHandler) this.replay.journal.receipts.add(step.name);
-    return step.value;
+    return outcome();
   }
 }

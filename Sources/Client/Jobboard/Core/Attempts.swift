@@ -16,7 +16,8 @@ struct Attempts {
     var postponed: Deque<(number: UInt64, until: Moment)> = []
 
     mutating func succeeded() {
-        (failures, redirects) = (0, 0)
+        failures = 0
+        redirects = 0
         backoff.reset()
     }
 }

@@ -122,6 +122,8 @@ package enum Work: Sendable {
     indirect case changeMembers(MemberChange)
     indirect case waitForClaimable(board: String, wait: Int64)
     indirect case waitForEnd(board: String, job: JobID, wait: Int64)
+    indirect case follow(OutputQuery, wait: Int64)
+    indirect case waitForAnswer(board: String, request: String, wait: Int64)
     /// The state machine's own request: opens a session for a lane.
     case openSession(SessionLane.Name)
 
@@ -146,7 +148,9 @@ package enum Work: Sendable {
     var wait: Int64 {
         switch self {
         case .write, .repeated, .numbered, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .openSession: 0
-        case .claimNext(_, let wait), .waitForClaimable(_, let wait), .waitForEnd(_, _, let wait): wait
+        case .claimNext(_, let wait), .waitForClaimable(_, let wait), .waitForEnd(_, _, let wait), .follow(_, let wait),
+            .waitForAnswer(_, _, let wait):
+            wait
         }
     }
 
@@ -157,7 +161,8 @@ package enum Work: Sendable {
         case .write(let command), .repeated(let command): command.facts.answer == .session ? nil : command
         case .claimNext(let claim, _): .claimNext(claim)
         case .numbered: nil
-        case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd, .openSession:
+        case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd, .openSession,
+            .follow, .waitForAnswer:
             nil
         }
     }
@@ -167,7 +172,7 @@ package enum Work: Sendable {
         switch self {
         case .write, .repeated, .numbered, .claimNext, .heartbeat, .openSession: true
         case .read(_, let fresh): fresh
-        case .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd: false
+        case .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd, .follow, .waitForAnswer: false
         }
     }
 
@@ -178,7 +183,7 @@ package enum Work: Sendable {
         case .write(let command), .repeated(let command):
             command.operations.contains { if case .claimed = $0.facts.answer { true } else { false } }
         case .numbered, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd,
-            .openSession:
+            .openSession, .follow, .waitForAnswer:
             false
         }
     }
@@ -211,7 +216,16 @@ package enum Work: Sendable {
     var changes: Bool {
         switch self {
         case .write, .repeated, .numbered, .claimNext, .openSession: true
-        case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd: false
+        case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd, .follow,
+            .waitForAnswer:
+            false
+        }
+    }
+
+    var emits: Bool {
+        switch self {
+        case .write(.workflow(.emit)), .repeated(.workflow(.emit)): true
+        default: false
         }
     }
 }
@@ -249,7 +263,8 @@ package struct CallTable<Waiter> {
     private var slots: [Slot] = []
     private var free: [UInt32] = []
     /// Calls that have ended, and those of them that can be used again.
-    private var (ended, spare) = ([Call<Waiter>](), [Call<Waiter>]())
+    private var ended = [Call<Waiter>]()
+    private var spare = [Call<Waiter>]()
     package private(set) var count = 0
 
     package init() {}
@@ -260,7 +275,9 @@ package struct CallTable<Waiter> {
     /// Drops the requests of the calls that have ended. Until then, the code that removed one can still read it.
     mutating func recycle() {
         while let call = ended.popLast() {
-            (call.work, call.caller, call.waiter) = (.openSession(.prompt), nil, nil)
+            call.work = .openSession(.prompt)
+            call.caller = nil
+            call.waiter = nil
             if !call.sharing.members.isEmpty { call.sharing.members = [] }
             spare.append(call)
         }
@@ -291,7 +308,8 @@ package struct CallTable<Waiter> {
     }
 
     package mutating func remove(_ number: UInt64) -> Call<Waiter> {
-        let (call, index) = (self[number], Int(number & 0xffff_ffff))
+        let call = self[number]
+        let index = Int(number & 0xffff_ffff)
         slots[index].call = nil
         slots[index].generation = slots[index].generation == .max ? 1 : slots[index].generation + 1
         free.append(UInt32(index))

@@ -58,9 +58,12 @@ extension ClientStateMachine {
     /// same term, the client pauses first: the node would reject the command again at once.
     private mutating func otherTerm(_ term: UInt64, addressed: UInt64, now: Moment) {
         guard case .ready(let node, let health) = state else { return }
-        guard term == addressed else { return health.term = term }
+        guard term == addressed else {
+            health.term = term
+            return
+        }
         attempts.trouble = .init(.other, "\(node) rejected a command addressed to its current term", at: node)
-        hold(now: now)
+        pauseSending(now: now)
     }
 
     /// Another node may be able to do what this one can't. The client moves there as a whole, with all its calls.
@@ -77,7 +80,7 @@ extension ClientStateMachine {
                 elsewhere.reason == .notLeader
                 ? .init(.noLeader, "\(node) has no known leader", at: node)
                 : .init(.other, "\(node) does not have the board", at: node)
-            hold(now: now, atLeast: .milliseconds(Int64(elsewhere.retryMilliseconds)))
+            pauseSending(now: now, atLeast: .milliseconds(Int64(elsewhere.retryMilliseconds)))
         }
     }
 
@@ -88,7 +91,9 @@ extension ClientStateMachine {
         case .sessionExpired where error.isOfRequestSession:
             sessionLost(number, now: now, actions: &actions)
         // The node works, and has already waited for its peers. A pause would only delay the other calls.
-        case .unavailable where error.reason == .archive && calls[number].hasWaited(.milliseconds(1000), at: now):
+        // Output has its own retries, and must not delay them either.
+        case .unavailable where error.reason == .archive && calls[number].hasWaited(.milliseconds(1000), at: now),
+            .overloaded where calls[number].work.emits:
             var error = error
             if calls[number].uncertain, calls[number].work.changes { error.outcome = .unknown }
             settle(number, .failed(error), actions: &actions)
@@ -102,7 +107,7 @@ extension ClientStateMachine {
             }
             if error.code == .overloaded || error.reason == .archive { return postpone(number, now: now) }
             requeue(number)
-            hold(now: now)
+            pauseSending(now: now)
         default:
             var error = error
             if !calls[number].work.changes, error.outcome == .unknown { error.outcome = .notApplied }
@@ -113,9 +118,9 @@ extension ClientStateMachine {
     }
 
     /// Pauses sending: the node is overloaded or knows no leader.
-    mutating func hold(now: Moment, atLeast shortest: Int64 = 0) {
-        guard case .ready(_, let health) = state, health.hold == nil else { return }
-        health.hold = now.adding(max(attempts.backoff.next(), min(shortest, Configuration.longestHold)))
+    mutating func pauseSending(now: Moment, atLeast shortest: Int64 = 0) {
+        guard case .ready(_, let health) = state, health.pausedUntil == nil else { return }
+        health.pausedUntil = now.adding(max(attempts.backoff.next(), min(shortest, Configuration.longestPause)))
         health.troubledSince = health.troubledSince ?? now
     }
 
@@ -169,6 +174,10 @@ extension ClientStateMachine {
         case (.claimNext, .outcome(.claimed([]))), (.waitForClaimable, .ready(false)):
             askAgain(number, response, now: now, actions: &actions)
         case (.waitForEnd, .job(let job)) where job.state == .unclaimed || job.state == .claimed:
+            askAgain(number, response, now: now, actions: &actions)
+        case (.follow(let query, _), .output(let page)) where !page.hasNews(after: query.after):
+            askAgain(number, response, now: now, actions: &actions)
+        case (.waitForAnswer, .request(let status)) where status.state == .pending:
             askAgain(number, response, now: now, actions: &actions)
         default:
             settle(number, .response(response), actions: &actions)

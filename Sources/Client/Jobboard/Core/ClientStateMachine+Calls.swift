@@ -54,9 +54,9 @@ extension ClientStateMachine {
     private mutating func sendQueued(now: Moment, actions: inout Actions<Waiter>) {
         guard case .ready(_, let health) = state else { return }
         resumePostponed(now: now)
-        if let hold = health.hold {
-            guard hold <= now else { return }
-            health.hold = nil
+        if let pausedUntil = health.pausedUntil {
+            guard pausedUntil <= now else { return }
+            health.pausedUntil = nil
         }
         let before = (onWire.prompt, onWire.waiting)
         for name in SessionLane.Name.allCases { unpark(name) }
@@ -92,7 +92,7 @@ extension ClientStateMachine {
             if case .ready(let node, _) = state {
                 attempts.trouble = .init(.other, "\(node) is the leader of an outdated term", at: node)
             }
-            hold(now: now)
+            pauseSending(now: now)
         }
         if !health.owesAnswer, before.0 == 0, before.1 == 0 || onWire.prompt > 0 { awaitAnswer(now: now) }
         health.answerDue = health.answerDue.map { min($0, heartbeatDue) }
@@ -192,7 +192,11 @@ extension ClientStateMachine {
         _ call: Call<Waiter>, _ number: UInt64, to term: UInt64, now: Moment, actions: inout Actions<Waiter>
     ) {
         let wait = min(call.waitUntil.left(at: now), configuration.waitSlice)
-        guard let request = request(call, number, to: term, wait: wait, now: now) else { return }
+        guard var request = request(call, number, to: term, wait: wait, now: now) else { return }
+        if case .ready(_, let health) = state, !health.knowsFormatSeven, case .write(var numbered, let sending) = request {
+            numbered.command = numbered.command.withoutExplicitSame
+            request = .write(numbered, sending)
+        }
         call.phase = .onWire(since: now, wait: wait)
         if wait > 0 { onWire.waiting += 1 } else { onWire.prompt += call.wireWidth }
         if call.isShared { onWire.shared += call.sharing.width }
@@ -206,13 +210,16 @@ extension ClientStateMachine {
         case .write(let command), .repeated(let command):
             guard let numbered = identified(call, number, toSend(command, of: call), now: now) else { return nil }
             call.addressed.sent(to: term)
-            return .write(numbered, Sending(term: term, isRepeated: call.uncertain || call.work.isRepeated))
+            let isRepeated = call.uncertain || call.work.isRepeated
+            return .write(numbered, Sending(term: term, isRepeated: isRepeated, chosenIDs: command.chosenIDs))
         case .numbered(let command, let given):
             call.addressed.sent(to: term)
             return .write(
                 SessionCommand(
                     session: 0, sequence: given.number, acknowledgedBelow: given.acknowledgedBelow, command: command),
-                Sending(term: term, isRepeated: call.uncertain || given.isRepeated, session: given.session))
+                Sending(
+                    term: term, isRepeated: call.uncertain || given.isRepeated, session: given.session,
+                    chosenIDs: command.chosenIDs))
         case .claimNext(let claim, _):
             guard let numbered = identified(call, number, .claimNext(claim), now: now) else { return nil }
             call.addressed.sent(to: term)
@@ -225,6 +232,9 @@ extension ClientStateMachine {
         case .changeMembers(let change): return .changeMembers(change)
         case .waitForClaimable(let board, _): return .waitForClaimable(board: board, milliseconds: milliseconds)
         case .waitForEnd(let board, let job, _): return .waitForEnd(board: board, job: job, milliseconds: milliseconds)
+        case .follow(let query, _): return .follow(query, milliseconds: milliseconds)
+        case .waitForAnswer(let board, let request, _):
+            return .waitForAnswer(board: board, request: request, milliseconds: milliseconds)
         }
     }
 

@@ -11,7 +11,7 @@ extension ClientStateMachine {
     mutating func postpone(_ number: UInt64, now: Moment) {
         guard configuration.hasManyCallers else {
             requeue(number)
-            return hold(now: now)
+            return pauseSending(now: now)
         }
         takeOffWire(calls[number])
         attempts.postponed.append((number, now.adding(Self.postponement)))
@@ -29,7 +29,8 @@ extension ClientStateMachine {
     /// A parked claim keeps its number, and the lane's window can't move past it. Before the window is full, the oldest ones are
     /// cancelled: each gets an empty answer, and asks again with a new number.
     mutating func renewOldClaims(_ health: Health, actions: inout Actions<Waiter>) {
-        let (lane, window) = (SessionLane.Name.waiting.rawValue, SessionLane.window)
+        let lane = SessionLane.Name.waiting.rawValue
+        let window = SessionLane.window
         guard case .open(let session) = lanes[lane].state, lanes[lane].room < window / 4, onWire.waiting < window / 2 else {
             return
         }

@@ -29,7 +29,10 @@ extension ClientStateMachine {
 
     mutating func inquireIfDue(now: Moment, actions: inout Actions<Waiter>) {
         guard let inquiry = attempts.inquiry, inquiry.next <= now else { return }
-        guard let node = awaitedNode, now < inquiry.until, closingUntil == nil else { return attempts.inquiry = nil }
+        guard let node = awaitedNode, now < inquiry.until, closingUntil == nil else {
+            attempts.inquiry = nil
+            return
+        }
         attempts.inquiry = (now.adding(Self.inquiryPause), inquiry.until)
         // Behind a load balancer, each connection may reach another node.
         let nodes = directory.balancer == node ? [node, node, node] : directory.nodes(except: node)

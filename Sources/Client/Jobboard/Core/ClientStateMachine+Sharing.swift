@@ -19,7 +19,9 @@ extension ClientStateMachine {
         while !gathered.isEmpty, 4 * gathered.count >= onWire.shared, onWire.prompt < configuration.maximumOnWire {
             let most = min(Self.maxOperations, configuration.maximumOnWire - onWire.prompt)
             guard lanes[SessionLane.Name.prompt.rawValue].room >= most else { return }
-            var (members, operations, bytes) = ([UInt64](), [Command](), 0)
+            var members = [UInt64]()
+            var operations = [Command]()
+            var bytes = 0
             members.reserveCapacity(min(most, gathered.count))
             operations.reserveCapacity(min(most, gathered.count))
             var caller: Caller?

@@ -82,7 +82,7 @@ extension ClientStateMachine {
         if let due = health.answerDue, due <= now {
             directory.fellSilent(node, now: now)
             leave(node, because: .init(.other, "\(node) stopped answering", at: node), now: now, actions: &actions)
-        } else if let since = health.troubledSince, let hold = health.hold, hold <= now,
+        } else if let since = health.troubledSince, let pausedUntil = health.pausedUntil, pausedUntil <= now,
             since.adding(Configuration.noQuorumTimeout) <= now, configuration.followsLeader
         {
             leave(node, because: attempts.trouble, now: now, actions: &actions)

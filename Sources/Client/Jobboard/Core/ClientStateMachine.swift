@@ -33,7 +33,7 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         /// How long closing may be delayed by claims that must be given back.
         static var closeTimeout: Int64 { .milliseconds(1000) }
         /// The longest pause that a node can ask for.
-        static var longestHold: Int64 { .milliseconds(1000) }
+        static var longestPause: Int64 { .milliseconds(1000) }
         /// Whether to move to the leader that a node names, instead of staying with that node.
         package var followsLeader = true
         /// Whether to use all nodes of the cluster, not only those that the user named.
@@ -85,7 +85,7 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         /// Waiting claims below this number were asked to end early; see `renewOldClaims`.
         var renewedBelow: SessionLane.Identity?
         /// No requests are sent before this time, since the node is overloaded or knows no leader.
-        var hold: Moment?
+        var pausedUntil: Moment?
         /// Since when the node has answered without being able to serve requests.
         var troubledSince: Moment?
         /// The time by which the node must send something; nil if it owes no answer.
@@ -97,9 +97,11 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         var move: String?
         /// The term that the node leads; 0 if it leads none.
         var term: UInt64
+        let knowsFormatSeven: Bool
 
         init(_ hello: ClientHello, now: Moment, move: String? = nil) {
             term = hello.term
+            knowsFormatSeven = hello.knowsFormatSeven
             silentSince = now
             self.move = move
         }
@@ -108,7 +110,8 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
     /// Counts the calls on the wire. An exchange counts as its operations.
     struct OnWire {
         /// Those that the node should answer at once, and those that it may park.
-        var (prompt, waiting) = (0, 0)
+        var prompt = 0
+        var waiting = 0
         /// The prompt ones that are in a shared exchange, or could have been.
         var shared = 0
     }
@@ -160,7 +163,8 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         case .idle, .connecting, .closed: break
         case .greeting(_, let until), .backingOff(let until): moment = min(moment, until)
         case .ready(_, let health):
-            moment = min(moment, health.hold ?? .never, health.answerDue ?? .never, attempts.postponed.first?.until ?? .never)
+            moment = min(
+                moment, health.pausedUntil ?? .never, health.answerDue ?? .never, attempts.postponed.first?.until ?? .never)
             if case .due(let due) = health.ping { moment = min(moment, due) }
         }
         return moment

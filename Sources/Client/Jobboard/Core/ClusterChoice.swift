@@ -39,7 +39,8 @@ package struct ClusterChoice: Sendable {
         }
 
         func beats(_ other: Side) -> Bool {
-            let (ours, theirs) = (history, other.history)
+            let ours = history
+            let theirs = other.history
             guard ours.isRelated(to: theirs), ours.generation != theirs.generation else {
                 // Leaders don't count here, or each election would send commands to the other cluster.
                 return (hasMajority && ours.voters > 1 ? 1 : 0, ours.voters)
@@ -93,7 +94,8 @@ package struct ClusterChoice: Sendable {
         if let pinned {
             if !pinned.admits(answer.history) {
                 guard mayFollow(answer, from: pinned) else { return false }
-                let (isRestore, left) = (isRestore(answer, of: pinned), others.filter { pinned.admits($0.history) })
+                let isRestore = isRestore(answer, of: pinned)
+                let left = others.filter { pinned.admits($0.history) }
                 let isAlive = left.first.map { Side($0.history, among: left).isAlive } ?? false
                 // A restore with one voter stops no node, and may well be a rehearsal.
                 if isAlive || !left.isEmpty && (!isRestore || answer.history.voters == 1) {
@@ -102,7 +104,8 @@ package struct ClusterChoice: Sendable {
                     }
                     return false
                 }
-                (self.pinned, addresses) = (answer.history, [])
+                self.pinned = answer.history
+                addresses = []
             }
         } else {
             let all = others + [answer]

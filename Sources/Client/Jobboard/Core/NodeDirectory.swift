@@ -101,14 +101,18 @@ package struct NodeDirectory: Sendable {
     /// The node has completed a handshake and named a leader. If that is another one, the old one gets a new chance later.
     package mutating func reached(_ node: String, naming leader: String?, now: Moment) {
         lastReached = (node, now)
-        guard node != balancer else { return missed = leader.map { ($0, 2) } ?? missed }
+        guard node != balancer else {
+            missed = leader.map { ($0, 2) } ?? missed
+            return
+        }
         if missed?.leader == node || leader != nil && leader != missed?.leader { missed = nil }
     }
 
     /// To be called after `reached`.
     mutating func noteBalancer(_ node: String, members: [String]) {
         guard unreachableLeader != nil, !members.isEmpty, !members.contains(node) else { return }
-        (balancer, balancerFailures) = (node, 0)
+        balancer = node
+        balancerFailures = 0
     }
 
     func hasSilentNode(now: Moment) -> Bool { silent.map { now < $0.until } ?? false }

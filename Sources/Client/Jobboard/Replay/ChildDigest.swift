@@ -5,9 +5,18 @@ import WireFormat
 /// line feed, and its details as canonical JSON.
 enum ChildDigest {
     static func of(_ job: NewJob) -> UInt64 {
+        max(1, sha256Prefix(of: Array(job.name.utf8) + [0x0a] + json(try? JSONReader.read(job.details))))
+    }
+
+    /// The canonical JSON.
+    static func json(_ value: JSONValue?) -> [UInt8] {
         var writer = JSONWriter()
-        if let details = try? JSONReader.read(job.details) { write(details, to: &writer) } else { writer.null() }
-        return max(1, sha256Prefix(of: Array(job.name.utf8) + [0x0a] + writer.bytes))
+        if let value { write(value, to: &writer) } else { writer.null() }
+        return writer.bytes
+    }
+
+    static func sorted(_ members: [JSONValue.Member]) -> [JSONValue.Member] {
+        members.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
     }
 
     private static func write(_ value: JSONValue, to writer: inout JSONWriter) {
@@ -22,7 +31,7 @@ enum ChildDigest {
             writer.endArray()
         case .object(let members):
             writer.beginObject()
-            for member in members.sorted(by: { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }) {
+            for member in sorted(members) {
                 writer.key(member.name)
                 write(member.value, to: &writer)
             }
@@ -53,7 +62,7 @@ enum ChildDigest {
         0x748f_82ee, 0x78a5_636f, 0x84c8_7814, 0x8cc7_0208, 0x90be_fffa, 0xa450_6ceb, 0xbef9_a3f7, 0xc671_78f2,
     ]
 
-    private static func sha256Prefix(of message: [UInt8]) -> UInt64 {
+    static func sha256Prefix(of message: [UInt8]) -> UInt64 {
         let length: [UInt8] = withUnsafeBytes(of: UInt64(8 * message.count).bigEndian) { Array($0) }
         let padded: [UInt8] = message + [0x80] + [UInt8](repeating: 0, count: (119 - message.count % 64) % 64) + length
         var hash = initial
@@ -79,13 +88,27 @@ enum ChildDigest {
             let late: UInt32 = rotated(words[index - 2], 17, 19) ^ (words[index - 2] >> 10)
             words[index] = words[index - 16] &+ early &+ words[index - 7] &+ late
         }
-        var (a, b, c, d, e, f, g, h) = (hash[0], hash[1], hash[2], hash[3], hash[4], hash[5], hash[6], hash[7])
+        var a = hash[0]
+        var b = hash[1]
+        var c = hash[2]
+        var d = hash[3]
+        var e = hash[4]
+        var f = hash[5]
+        var g = hash[6]
+        var h = hash[7]
         for index in 0..<64 {
             let choice: UInt32 = (e & f) ^ (~e & g)
             let majority: UInt32 = (a & b) ^ (a & c) ^ (b & c)
             let sum: UInt32 = h &+ rotated(e, 6, 11, 25) &+ choice &+ constants[index] &+ words[index]
             let next: UInt32 = sum &+ rotated(a, 2, 13, 22) &+ majority
-            (a, b, c, d, e, f, g, h) = (next, a, b, c, d &+ sum, e, f, g)
+            h = g
+            g = f
+            f = e
+            e = d &+ sum
+            d = c
+            c = b
+            b = a
+            a = next
         }
         for (index, word) in [a, b, c, d, e, f, g, h].enumerated() { hash[index] &+= word }
     }

@@ -54,10 +54,9 @@ extension Replay {
 
     /// The sleep to record after a failed attempt. Nil if the job has no space for it, so that this attempt is the last.
     mutating func attempt(of step: String, error: [UInt8], delayMilliseconds: UInt64?) -> NewStep? {
-        var stem = step.unicodeScalars
-        while String(stem).utf8.count > 200 { stem.removeLast() }
+        let stem = Self.stem(of: step)
         var number = 1
-        func name() -> String { "$attempt:\(String(stem)):\(number)" }
+        func name() -> String { "\(JobStep.attemptPrefix)\(stem):\(number)" }
         while claim.offset(of: name()) != nil || names.contains(Array(name().utf8)) { number += 1 }
         let bytes = StepSpace.bytes(ofMark: name()) + step.utf8.count + error.count
         guard (try? space.reserve(count: 1, bytes: bytes, for: step)) != nil else { return nil }
@@ -85,4 +84,9 @@ extension Replay {
         keep(kept.result, of: name, inside: outer)
         return kept.result
     }
+}
+
+extension JobStep {
+    /// Begins the names of failed attempts.
+    package static let attemptPrefix = "$attempt:"
 }

@@ -34,7 +34,10 @@ extension Replay {
     var interruption: Interruption? {
         if let ending { return .ending(ending) }
         guard let halts = gate.finalHalts else { return nil }
-        for case .continuing(let details) in halts { return .continueWith(details: details, unread: unreadWaits) }
+        for case .continuing(let details) in halts {
+            return skippedPath(before: "it ends").map { .ending(.hold($0)) }
+                ?? .continueWith(details: details, unread: unreadWaits)
+        }
         if let reason = skippedWait { return .ending(.hold(reason)) }
         return .suspend(plan(for: halts.compactMap(\.wait)))
     }
@@ -45,7 +48,7 @@ extension Replay {
         return unread.union(unasked).map { String(decoding: $0, as: UTF8.self) }.sorted()
     }
 
-    /// For a run that is about to consume its job.
+    /// For a run that is about to consume its job, and can't give these waits back.
     mutating func warnOfSignals(takenBy waits: [String]) {
         guard let name = waits.first(where: { step(named: $0)?.state == .done }) else { return }
         warn(

@@ -16,7 +16,10 @@ extension Replay {
         try checkForm(of: name, hasMembers: false)
         let earlier = try take(name, for: .value)
         unrecorded?.note(step: name, of: claim, in: origin.task)
-        if let offset = claim.offset(of: name) { progress.offsets[origin.task, default: []].append(offset) }
+        if let offset = claim.offset(of: name) {
+            progress.offsets[origin.task, default: []].append(offset)
+            progress.lastResult = max(progress.lastResult, offset)
+        }
         waitCounts.matcher?.note(step: name, in: origin.task)
         // A result may be in the checkpoint although an error or a mark has taken the name.
         if earlier?.state != .done, let stored = claim.checkpoint.result(of: name) { return .replay(stored) }
@@ -45,7 +48,7 @@ extension Replay {
 
     /// The step's function is about to run.
     mutating func beginWork() {
-        warnBeforeNewWork()
+        noteNewWork()
         gate.working += 1
     }
 
@@ -97,17 +100,22 @@ extension Replay {
     /// The handler asks for a version's step. After `run` comes `choosePath`.
     mutating func version(_ step: String) throws(Refusal) -> StepAnswer {
         names.insert(Array(step.utf8))
-        if let known = versions[Array(step.utf8)], known.isStored { return .replay(Array("\(known.answer)".utf8)) }
-        if let stored = claim.checkpoint.result(of: step) { return .replay(stored) }
-        return try Self.answer(to: step, recorded: claim[step], isMarked: claim.checkpoint.isUnstored(step))
+        if let known = decisions.versions[Array(step.utf8)], known.isStored { return .replay(Array("\(known.answer)".utf8)) }
+        let answer: StepAnswer =
+            if let stored = claim.checkpoint.result(of: step) { .replay(stored) } else {
+                try Self.answer(to: step, recorded: claim[step], isMarked: claim.checkpoint.isUnstored(step))
+            }
+        if case .replay(let json) = answer, json.elementsEqual("false".utf8) { noteOldPath(of: step) }
+        return answer
     }
 
     /// Decides a version that has no stored answer. The job takes the old path if it has steps that this run doesn't ask for.
     /// - Parameter replayed: how many of the claim's steps the run had asked for at the last call; nil at the first.
     /// - Returns: the step to store; nil if other branches may yet ask for the job's steps, and should get time to.
     mutating func choosePath(_ step: String, from origin: Origin, replayed: inout Int?) -> NewStep? {
+        let own: [Int] = progress.offsets[origin.task] ?? []
         let hasPassed =
-            claim.steps.hasPassed(besides: names, abandoned: abandoned.steps, own: progress.offsets[origin.task] ?? [])
+            claim.steps.hasPassed(besides: names, abandoned: abandoned.steps, own: own, isInner: claim.isInner)
             || claim.checkpoint.handlersSteps.contains { !names.contains(Array($0.utf8)) }
         let count = claim.steps.count { names.contains(Array($0.name.utf8)) }
         if hasPassed, count != replayed {
@@ -115,21 +123,21 @@ extension Replay {
             return nil
         }
         // Another branch may be storing its answer.
-        let known = versions[Array(step.utf8)] ?? (answer: !hasPassed, isStored: false)
-        versions[Array(step.utf8)] = known
-        return NewStep(step, .value(Array("\(known.answer)".utf8)))
+        let known = decisions.versions[Array(step.utf8)] ?? (answer: !hasPassed, isStored: false)
+        decisions.versions[Array(step.utf8)] = known
+        if !known.answer { noteOldPath(of: step) }
+        return NewStep(version: step, answer: Array("\(known.answer)".utf8))
     }
 
-    mutating func stored(version step: String) { versions[Array(step.utf8)]?.isStored = true }
+    mutating func stored(version step: String) { decisions.versions[Array(step.utf8)]?.isStored = true }
 
-    /// Warns of what may make new work differ from the work of earlier or later runs.
-    mutating func warnBeforeNewWork() {
+    /// Ends the replay, and warns of what may make new work differ from the work of earlier or later runs.
+    mutating func noteNewWork() {
+        progress.endOfUnreplayed = nil
         // A wait that is recorded stays pending, so it may win its race in a later run.
         if let name = abandoned.waits.first(where: { step(named: $0) != nil }) {
             warn(.cancelledWait, "the wait '\(name)' was cancelled, but a later run may find it settled; race waits with first")
         }
-        guard !claim.trueVersions.allSatisfy(names.contains) else { return }
-        if let skipped = claim.steps.skippedVersion(besides: names) { warn(.olderCode, skipped.warningOfOlderCode) }
     }
 }
 

@@ -10,8 +10,8 @@ extension Replay {
             /// A sleep, or a wait for a signal.
             case single
             case calls(list: String?)
-            /// The members that the handler now lists, which may differ from the recorded ones.
-            case race(members: [NewStep])
+            /// For each member that the handler now lists, the place of the step that answers it.
+            case race(places: [Int?])
         }
 
         let kind: Kind
@@ -48,9 +48,8 @@ extension Replay {
     /// The handler calls children.
     /// - Parameter list: the name of a `callAll`; nil for a single call, which has its step's name.
     mutating func request(calls: [NewStep], list: String?, on board: String, from origin: Origin) throws(Refusal) -> WaitRequest {
-        if let list { try checkList(list, of: calls) } else { try checkForm(of: calls[0].name, hasMembers: false) }
-        let calls = list.map { claim.steps.placing(calls, under: $0) } ?? calls
-        if let mismatch = claim.steps.mismatch(among: calls) { warn(.otherChild, mismatch) }
+        var calls = calls
+        if let list { calls = try place(calls, under: list) } else { try check(call: calls[0]) }
         return try Self.request(.calls(list: list), calls, on: board, from: origin)
     }
 
@@ -66,16 +65,22 @@ extension Replay {
         let stem = place.name
         var members = waits.indices.map { waits[$0].named("\(stem)[\($0)]") }
         for index in members.indices where members[index].child == nil { members[index].digest = place.digest }
-        let recorded = claim.steps.members(of: stem)
+        let recorded = claim.members(of: stem)
         if recorded.contains(where: { $0.race == 0 }) {
             throw mismatch("step '\(recorded[0].name)' was not recorded by first; rename it")
         }
         try checkForm(of: stem, hasMembers: true)
-        try checkRace(stem, recorded, against: members)
-        let staying = members.filter { claim[$0.name]?.newPlace(among: members) == nil }
-        if let stranger = claim.steps.mismatch(among: staying) { warn(.otherChild, stranger) }
-        let steps = recorded.allSatisfy { $0.state == .reopened } ? members : recorded.map(NewStep.init(placeholderFor:))
-        return try Self.request(.race(members: members), steps, on: board, from: origin, family: name)
+        var places: [Int?] = try match(race: stem, recorded, with: members)
+        var steps: [NewStep] = recorded.map(NewStep.init(placeholderFor:))
+        if recorded.allSatisfy({ $0.state == .reopened }) {
+            steps = members
+            // The cluster gives each member the child that has its digest.
+            for case (let index, let old?) in places.enumerated() where steps[index].child != nil && old < recorded.count {
+                if recorded[old].kind == .child, recorded[old].digest != 0 { steps[index].digest = recorded[old].digest }
+            }
+            places = members.indices.map { $0 }
+        }
+        return try Self.request(.race(places: places), steps, on: board, from: origin, family: name)
     }
 
     private static func request(
@@ -105,7 +110,7 @@ extension Replay {
         let key = Array(name.utf8)
         let count = waitCounts.counts[key, default: 0] + 1
         let numbered = WaitCounts.numbered(name, count)
-        let recorded: [JobStep] = isRace ? claim.steps.members(of: numbered) : claim[numbered].map { [$0] } ?? []
+        let recorded: [JobStep] = isRace ? claim.members(of: numbered) : claim[numbered].map { [$0] } ?? []
         if recorded.isEmpty, waitCounts.waiting.contains(key) {
             throw .invalid("two tasks wait under the name '\(name)' at once; give each its own name")
         }
@@ -124,6 +129,7 @@ extension Replay {
         }
         if !wait.new.isEmpty {
             wait.handled = thrown.raised
+            wait.childCount = request.steps.count { $0.child != nil }
             if case .calls(let list?) = request.kind, claim[SuspensionPlan.mark(ofParts: list)] == nil {
                 wait.partsMark = NewStep(SuspensionPlan.mark(ofParts: list), .value(Array("\(request.steps.count)".utf8)))
             }
@@ -154,7 +160,7 @@ extension Replay {
         if let first = wait.new.first {
             let (count, bytes) = size(of: wait.new, on: wait.board)
             try space.check(count: count, bytes: bytes, for: first.name)
-            warnBeforeNewWork()
+            noteNewWork()
         }
         // The wait may take over the step of a cancelled one, which is no longer polled.
         return wait.names.prefix(1).contains(where: abandoned.waits.contains)
@@ -177,7 +183,7 @@ extension Replay {
     }
 
     /// For a request whose wait is settled.
-    mutating func outcome(of request: WaitRequest) throws(Refusal) -> WaitOutcome {
+    mutating func outcome(of request: WaitRequest) -> WaitOutcome {
         waitCounts.waiting.remove(Array(request.family.utf8))
         for new in request.steps { unread.remove(Array(new.name.utf8)) }
         var outcome = WaitOutcome(steps: request.steps.compactMap { step(named: $0.name) }.filter(\.isSettled))
@@ -188,9 +194,10 @@ extension Replay {
             thrown.groups[step.name] = [step.name]
             raise([step.name])
             return WaitOutcome(steps: [step], failed: step)
-        case .race(let members):
+        case .race(let places):
             let winner = outcome.steps[0]
-            outcome = WaitOutcome(steps: [winner], index: try position(of: winner, among: members))
+            let place: Int? = request.steps.firstIndex { $0.name.hasSameBytes(as: winner.name) }
+            outcome = WaitOutcome(steps: [winner], index: places.firstIndex(of: place) ?? 0)
         case .calls: break
         }
         // The handler gets the same child's error in whatever order it lists them.

@@ -16,12 +16,19 @@ extension Replay {
     func plan(for waits: [SuspensionPlan.Wait]) -> SuspensionPlan {
         var waits = waits
         for index in waits.indices { waits[index].new.removeAll { news.steps[Array($0.name.utf8)] != nil } }
-        return SuspensionPlan(waits)
+        guard waits.contains(where: { !$0.new.isEmpty }) else { return SuspensionPlan(waits) }
+        var work = (count: 0, bytes: 0)
+        for wait in waits {
+            let (count, bytes) = size(of: wait.new + [wait.partsMark].compactMap { $0 }, on: wait.board)
+            work = (work.count + count, work.bytes + bytes)
+        }
+        return SuspensionPlan(waits, marks: marks(and: markOfCalls(in: waits), besides: work))
     }
 
     /// The cluster has accepted waits before the suspension.
     mutating func recorded(_ request: SuspensionPlan.Request, at now: JobTimestamp) {
-        let (count, bytes) = size(of: request.steps, on: request.childBoard)
+        recorded(marks: request.steps.filter { $0.stepKind == .value })
+        let (count, bytes) = size(of: request.steps.filter { $0.stepKind != .value }, on: request.childBoard)
         space.add(count: count, bytes: bytes)
         progress.hasRecorded = true
         reported(handled: request.handled)
@@ -45,7 +52,7 @@ extension Replay {
     /// - Parameter time: how long the run has lasted, and may last; nil if it has no limit.
     mutating func releaseSettledWaits(time: (elapsed: Duration, limit: Duration)?) -> [Int] {
         var settled = gate.halts.filter { $0.value.wait.map(isSettled) ?? false }.keys.sorted()
-        if let time { settled.removeAll { gate.holds($0, after: time.elapsed, of: time.limit) } }
+        if let time { settled.removeAll { gate.keepsHalted($0, after: time.elapsed, of: time.limit) } }
         return settled.filter { gate.release($0) }
     }
 }

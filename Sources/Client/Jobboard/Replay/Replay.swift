@@ -4,35 +4,9 @@ import BoardRules
 ///
 /// A handler runs from the top after each suspension and failure. So each of its requests, such as `step("charge")` or
 /// `sleep("nap")`, must be matched with the steps that earlier runs have recorded, and is then replayed, run, recorded, made to
-/// wait, or refused. This value has no task, lock, clock or I/O: `StepStore` carries out its answers, and the cases in
-/// `Tests/Conformance/transcripts/replay` specify them.
+/// wait, or refused. This value has no task, lock, clock or I/O: `StepStore` carries out its answers for
+/// handlers, and `ScriptReplay` asks it for scripts. The cases in `Tests/Conformance/transcripts/replay` specify them.
 struct Replay: Sendable {
-    /// What the claim has shown.
-    struct Claim: Sendable {
-        let steps: StepList
-        /// Without the steps that are recorded as done, which a claim may show there too.
-        let checkpoint: StepEnvelope
-        /// The names of the versions whose new path the job has taken.
-        let trueVersions: [[UInt8]]
-        /// Whether the handler has come to a step in an earlier run.
-        let hasSteps: Bool
-        private let offsets: [[UInt8]: Int]
-
-        init(_ steps: StepList, checkpoint stored: StepEnvelope) {
-            var offsets: [[UInt8]: Int] = [:]
-            for (offset, step) in steps.enumerated() { offsets[Array(step.name.utf8)] = offset }
-            var checkpoint = stored
-            checkpoint.removeSteps { (name: String) -> Bool in offsets[Array(name.utf8)].map { steps[$0].state } == .done }
-            (self.steps, self.checkpoint, self.offsets) = (steps, checkpoint, offsets)
-            trueVersions = steps.filter(\.isTrueVersion).map { Array($0.name.utf8) }
-            hasSteps = steps.contains(where: \.showsProgress) || !checkpoint.handlersSteps.isEmpty
-        }
-
-        func offset(of name: String) -> Int? { offsets[Array(name.utf8)] }
-
-        subscript(name: String) -> JobStep? { offset(of: name).map { steps[$0] } }
-    }
-
     /// Where in the handler a request comes from.
     struct Origin: Sendable {
         /// Only equality matters, and only to `UnrecordedErrors` and `WaitMatcher`.
@@ -55,7 +29,7 @@ struct Replay: Sendable {
     }
 
     struct Warning: Sendable {
-        enum Subject: Sendable { case otherChild, olderCode, cancelledWait, unreadSignal }
+        enum Subject: Sendable { case otherChild, cancelledWait, unreadSignal }
 
         let subject: Subject
         let text: String
@@ -86,6 +60,14 @@ struct Replay: Sendable {
         var hasCancelledRequest = false
         /// For each task, the offsets of the earlier runs' steps that it has asked for.
         var offsets: [Int: [Int]] = [:]
+        /// The highest offset of an earlier run's step with a function that it has asked for.
+        var lastResult = -1
+        /// It has passed the steps from this offset on; nil once it has begun new work.
+        var endOfUnreplayed: Int? = .max
+        /// The space that is reserved for the mark of its latest output.
+        var markOfOutputBytes = 0
+        /// The requests that it has answered, by the name of the step that is the answer.
+        var answers: [[UInt8]: BoardRules.StepAnswer] = [:]
     }
 
     static let limits = BoardLimits()
@@ -104,7 +86,7 @@ struct Replay: Sendable {
     /// What this run has come to, and left without an outcome.
     var abandoned: (waits: [String], steps: Set<[UInt8]>) = ([], [])
     var thrown = ThrownErrors()
-    var versions: [[UInt8]: (answer: Bool, isStored: Bool)] = [:]
+    var decisions = Decisions()
     var ending: Ending?
     /// Nil if the job's earlier runs have recorded their errors.
     var unrecorded: UnrecordedErrors?
@@ -149,8 +131,7 @@ struct Replay: Sendable {
         let step: JobStep? = step(named: name)
         let found: JobStep.Kind = step?.kind ?? (claim.checkpoint.result(of: name) == nil ? kind : .value)
         guard found == kind else {
-            throw mismatch(
-                "step '\(name)' was recorded as a \(found.name), but the handler now asks for a \(kind.name); rename it")
+            throw mismatch("step '\(name)' was recorded as a \(found.word), but the code now has a \(kind.word); rename it")
         }
         return step
     }

@@ -33,8 +33,8 @@ struct SuspensionGate: Sendable {
     private var lastTicket = 0
     private var hasDroppedHalts = false
     private var hasReleased = false
-    /// When `holds` first kept each wait halted, by ticket.
-    private var heldSince: [Int: Duration] = [:]
+    /// When `keepsHalted` first kept each wait halted, by ticket.
+    private var haltedSince: [Int: Duration] = [:]
 
     private var orderedHalts: [Halt] { halts.sorted { $0.key < $1.key }.map(\.value) }
     var waits: [SuspensionPlan.Wait] { orderedHalts.compactMap(\.wait) }
@@ -66,11 +66,11 @@ struct SuspensionGate: Sendable {
     ///
     /// If branches wake one after the other, and each starts a step before the last has ended, the run never unwinds, and times
     /// out. So after half of its limit, waits stay halted until the next run, which has the whole limit again. The running steps
-    /// may need a halted branch, though, so a wait is held for only half of the time that was left at first.
-    mutating func holds(_ ticket: Int, after elapsed: Duration, of limit: Duration) -> Bool {
+    /// may need a halted branch, though, so a wait stays halted for only half of the time that was left at first.
+    mutating func keepsHalted(_ ticket: Int, after elapsed: Duration, of limit: Duration) -> Bool {
         guard hasReleased, elapsed > limit / 2 else { return false }
-        let since = heldSince[ticket] ?? elapsed
-        heldSince[ticket] = since
+        let since = haltedSince[ticket] ?? elapsed
+        haltedSince[ticket] = since
         return elapsed - since < (limit - since) / 2
     }
 

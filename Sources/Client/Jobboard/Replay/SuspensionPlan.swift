@@ -13,6 +13,8 @@ struct SuspensionPlan: Sendable {
         var isRace = false
         /// The errors that the handler had got before it asked for the new steps.
         var handled: [String] = []
+        /// How many children the call has, the recorded ones included.
+        var childCount = 0
         /// The step that says how many children a `callAll` has. It is recorded if they are called in parts.
         var partsMark: NewStep?
     }
@@ -29,11 +31,13 @@ struct SuspensionPlan: Sendable {
     private(set) var requests = [Request()]
     let wait: StepWait
     private var waits: [Wait] = []
+    private var marks: [NewStep] = []
 
     /// For steps that are recorded already.
     init(_ wait: StepWait) { self.wait = wait }
 
-    init(_ waits: [Wait], isPartial: Bool = false) {
+    /// - Parameter marks: what the job must record with the first new step, or before it.
+    init(_ waits: [Wait], marks: [NewStep] = [], isPartial: Bool = false) {
         let limits = BoardLimits()
         // The next run waits for whatever is left out. Of several waits, each may be the first that can go on, and none but a
         // race can before its last step is settled.
@@ -41,6 +45,7 @@ struct SuspensionPlan: Sendable {
         let names: [String] = waits.flatMap { needsAll || $0.isRace ? $0.names : Array($0.names.suffix(1)) }
         wait = StepWait(Array(names.suffix(limits.stepsAtOnce)), needsAll: needsAll)
         self.waits = waits
+        self.marks = marks
         for wait in waits where !wait.new.isEmpty {
             if wait.isRace {
                 if requests[0].steps.isEmpty { requests = [] }
@@ -51,8 +56,17 @@ struct SuspensionPlan: Sendable {
             }
         }
         let new = waits.filter { !$0.new.isEmpty }
-        let marks = isPartial || requests.count > 1 ? new.compactMap(\.partsMark) : []
-        if !marks.isEmpty { requests.insert(Request(steps: marks), at: 0) }
+        let parts: [NewStep] = isPartial || requests.count > 1 ? new.compactMap(\.partsMark) : []
+        let bytes: Int = marks.reduce(requests[0].bytes) { $0 + $1.value.count }
+        if parts.isEmpty, !requests[0].isRace, requests[0].steps.count + marks.count <= limits.stepsAtOnce,
+            bytes <= limits.postBytes
+        {
+            // A restore from one of the children then drops their fingerprints too.
+            let isOfCalls = { (mark: NewStep) -> Bool in Replay.Mark.calls.begins(mark.name) }
+            requests[0].steps = marks.filter { !isOfCalls($0) } + requests[0].steps + marks.filter(isOfCalls)
+        } else if !(parts + marks).isEmpty {
+            requests.insert(Request(steps: parts + marks), at: 0)
+        }
         requests[0].handled = Array(Set(new.flatMap(\.handled)).sorted().prefix(limits.stepsAtOnce))
     }
 
@@ -73,7 +87,7 @@ struct SuspensionPlan: Sendable {
             part.new.removeAll { later.contains($0.name) }
             return part
         }
-        return SuspensionPlan(parts.filter { !$0.names.isEmpty }, isPartial: true)
+        return SuspensionPlan(parts.filter { !$0.names.isEmpty }, marks: marks, isPartial: true)
     }
 
     private mutating func add(_ step: NewStep, on board: String?, _ limits: BoardLimits) {

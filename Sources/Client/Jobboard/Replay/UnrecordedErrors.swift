@@ -57,19 +57,13 @@ struct UnrecordedErrors: Sendable {
 }
 
 extension Replay {
-    /// For a task that is about to begin these steps: the step that holds the job, unless another task asks for it.
-    func unaskedStep(before new: [String], from origin: Origin) -> String? {
-        // A step that is reopened, or has a failed attempt, has been begun before.
-        guard let unrecorded, new.contains(where: { claim[$0] == nil && failedAttempts(of: $0) == 0 }) else { return nil }
-        return unrecorded.unasked(after: origin.task, of: claim) { names.contains($0) || abandoned.steps.contains($0) }
-    }
-
-    mutating func checkUnasked(before new: [String], from origin: Origin) throws(Refusal) {
-        guard let later = unaskedStep(before: new, from: origin), let name = new.first else { return }
-        throw mismatch(
-            "step '\(name)' is new, but the job has the later step '\(later)', so an earlier run may have caught its error "
-                + "without recording that; skip '\(name)' for this job with version. Only if it should run as well as "
-                + "'\(later)', cancel the job and restore it with \(ShellWord.option("--from-step", later)) or --afresh")
+    /// Why a task must not begin this new step, unless another task asks for the job's later ones.
+    func unrecordedError(before name: String, from origin: Origin) -> String? {
+        let asked = { (key: [UInt8]) -> Bool in names.contains(key) || abandoned.steps.contains(key) }
+        guard let later = unrecorded?.unasked(after: origin.task, of: claim, asked: asked) else { return nil }
+        return "step '\(name)' is new, but the job has the later step '\(later)', so an earlier run may have caught its error "
+            + "without recording that; skip '\(name)' for this job with version. Only if it should run as well as "
+            + "'\(later)', cancel the job and restore it with \(ShellWord.option("--from-step", later)) or --afresh"
     }
 
     /// The run ends with an error that the handler has not chosen.

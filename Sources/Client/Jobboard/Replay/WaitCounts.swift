@@ -2,7 +2,9 @@
 struct WaitCounts: Sendable {
     /// How many of each name the run has asked for.
     var counts: [[UInt8]: Int] = [:]
-    /// The names of those that are still waiting.
+    /// How many requests of each name the run has got. A timeout takes no number.
+    var requests: [[UInt8]: Int] = [:]
+    /// The names of the waits that are still waiting.
     var waiting: Set<[UInt8]> = []
     /// For the names that concurrent tasks may have shared; nil if there are none.
     var matcher: WaitMatcher?

@@ -45,7 +45,8 @@ struct WaitMatcher: Sendable {
 
         /// A loop's waits overlap too if one was cancelled, but those look alike and have begun at different times.
         func isConcurrent(with next: Entry) -> Bool {
-            let (one, two) = (steps[0], next.steps[0])
+            let one = steps[0]
+            let two = next.steps[0]
             let lengths: [Int64?] = [one, two].map { step in step.until.map { $0.milliseconds - step.startedOn.milliseconds } }
             return !precedes(next) && (one.startedOn == two.startedOn || one.signal != two.signal || lengths[0] != lengths[1])
         }
@@ -82,6 +83,7 @@ struct WaitMatcher: Sendable {
     private var families: [[UInt8]: Family] = [:]
     /// Otherwise only those in `families`.
     private var matchesAllNames = true
+    private var isInOrder = false
     /// The task that has asked for each step, by the digest of the step's name.
     private var askers: [UInt64: Int] = [:]
     /// For each task, the digest of the step that it has asked for since its last wait.
@@ -118,6 +120,16 @@ struct WaitMatcher: Sendable {
         matchesAllNames = false
         families = families.filter { zip($0.value.unused, $0.value.unused.dropFirst()).contains { $0.isConcurrent(with: $1) } }
         if families.isEmpty { return nil }
+    }
+
+    /// For a script, whose earlier commands have taken these steps, and the first numbers of this name.
+    /// - Parameter isInOrder: its waits follow each other, so that the first of several alike is meant.
+    mutating func resume(_ name: String, after count: Int, passed: Set<[UInt8]>, isInOrder: Bool) {
+        let key = Array(name.utf8)
+        self.isInOrder = isInOrder
+        families[key]?.unused.removeAll { passed.contains(Array($0.steps[0].name.utf8)) }
+        if matchesAllNames || families[key] != nil { families[key, default: Family()].numbers.formUnion(1..<(count + 1)) }
+        for step in passed { askers[JobStep.digest(ofName: String(decoding: step, as: UTF8.self))] = 0 }
     }
 
     mutating func note(step name: String, in task: Int) {
@@ -184,19 +196,20 @@ struct WaitMatcher: Sendable {
             else { return nil }
             return (0, patient)
         }
+        let isSleep = !request.isRace && request.steps[0].signal == nil
+        if isInOrder, !isSleep { return (first, nil) }
         let overlapping = near[(first + 1)...].prefix { !unused[first].precedes(unused[$0]) }
         let rivals: [Int] = [first] + overlapping.filter(isOpen)
         var likely: [Int] = rivals.filter { unused[$0].isSame(as: request) }
         if likely.isEmpty {
             guard family.hasWaited else { return (first, .unsure) }
             // A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
-            let isSleep = !request.isRace && request.steps[0].signal == nil
             let later: Int? = isSleep ? near.first(where: { isOpen($0) && unused[$0].isSame(as: request) }) : nil
             likely = later.map { [$0] } ?? rivals
         }
         let chosen = unused[likely[0]]
         let isCertain = likely.allSatisfy { unused[$0].isEquivalent(to: chosen) } && !mayBeSwapped(chosen, request, in: family)
-        return (likely[0], isCertain ? nil : .ambiguous)
+        return (likely[0], isCertain || isInOrder ? nil : .ambiguous)
     }
 
     private func isOwn(_ entry: Entry, of request: Request) -> Bool { entry.after.flatMap { askers[$0] } == request.task }

@@ -20,7 +20,8 @@ final class ClusterGuard: Sendable {
 
     init(_ configuration: JobboardClient.Configuration, logger: Logger) {
         state = NIOLockedValueBox(State(choice: ClusterChoice(given: configuration.endpoints.map(\.description))))
-        (name, home) = (configuration.cluster, configuration.homeHistory)
+        name = configuration.cluster
+        home = configuration.homeHistory
         report =
             configuration.onOtherCluster ?? {
                 logger.warning("ignoring a node of another cluster", metadata: ["jobboard.node": "\($0)"])

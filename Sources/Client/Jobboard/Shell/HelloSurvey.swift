@@ -71,7 +71,8 @@ final class HelloSurvey: NodeConversation {
         guard let done = done.take() else { return }
         for timer in timers { timer.cancel() }
         for channel in channels { channel.close(promise: nil) }
-        (timers, channels) = ([], [])
+        timers = []
+        channels = []
         done(hellos)
     }
 }

@@ -40,7 +40,7 @@ final class NodeChannelHandler: ChannelInboundHandler {
             while owner != nil, let frame = try splitter.next(maximum: maximumFrame) { try handle(frame, context) }
             if greeted, splitter.count > 0 { owner?.answerFlows(on: connection) }
         } catch {
-            let isHTTP = !greeted && splitter.holdsHTTP
+            let isHTTP = !greeted && splitter.beginsWithHTTP
             end(
                 context, because: isHTTP ? .init(.httpPort, MisdirectedHTTP.serverFound) : .init(.other, "invalid data: \(error)")
             )

@@ -40,7 +40,9 @@ struct NodeConnector: Sendable {
         self.eventLoop = eventLoop
         timeout = .nanoseconds(max(1_000_000, configuration.timeouts.connect.clampedNanoseconds))
         cluster = configuration.cluster ?? ""
-        (tls, token, shortcut) = (configuration.tls?.dialer, configuration.token, configuration.shortcut)
+        tls = configuration.tls?.dialer
+        token = configuration.token
+        shortcut = configuration.shortcut
     }
 
     /// Connects and reports the result to `owner`. Must be called on the event loop.

@@ -17,6 +17,7 @@ package enum DetailsScan {
         let began = ContinuousClock.now
         var plain = query
         plain.filter = query.filter.withoutDetails
+        plain.isBrief = false
         var found = JobsPage(jobs: [], cursor: query.cursor, position: 0)
         var scanned = 0
         var bytes = 0
@@ -31,14 +32,18 @@ package enum DetailsScan {
                 continue
             }
             for offset in matches {
-                found.jobs.append(page.jobs[offset])
-                bytes += page.jobs[offset].answerBytes
+                var job = page.jobs[offset]
+                bytes += job.answerBytes
+                if query.isBrief { job.details = [] }
+                found.jobs.append(job)
             }
             scanned += page.jobs.count
             for job in page.jobs where job.details.isEmpty {
                 // In memory, a complete job has no details.
                 if job.isPartial || (job.state == .complete && !query.isStored) { found.unreadable += 1 }
             }
+            let matched = Set(matches)
+            found.unreadable += page.jobs.indices.count { !matched.contains($0) && CeleryMessage.isOpaque(page.jobs[$0].details) }
             found.lostRanges.merge(page.lostRanges)
             found.cursor = page.cursor
             found.position = page.position
@@ -57,7 +62,10 @@ package enum DetailsScan {
             var offsets: [Int] = []
             var bytes = 0
             for offset in jobs.indices {
-                if matcher.takes(jobs[offset].details) { offsets.append(offset) }
+                let details = jobs[offset].details
+                if matcher.takes(details) || CeleryMessage.unwrapped(details).map(matcher.takes) == true {
+                    offsets.append(offset)
+                }
                 bytes += jobs[offset].details.count
                 guard bytes >= 256 << 10 else { continue }
                 bytes = 0

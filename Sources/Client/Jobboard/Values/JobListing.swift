@@ -48,7 +48,10 @@ struct JobListing {
         var steps: [JobStep] = []
         for item in self["steps"]?.value.items ?? [] { steps.append(try JobListing(value: item, text: text).step()) }
         let errorRecording: ErrorRecording = string("strict").map { $0 == "begun" ? .begun : .required } ?? .off
-        job.changeWorkflow { ($0.steps, $0.errorRecording) = (StepList(steps), errorRecording) }
+        job.changeWorkflow {
+            $0.steps = StepList(steps)
+            $0.errorRecording = errorRecording
+        }
         let checkpoint = json("checkpoint")
         if !checkpoint.isEmpty { job.changeRare { $0.extras = JobExtras.changing($0.extras) { $0.checkpoint = checkpoint } } }
         return job
@@ -69,6 +72,7 @@ struct JobListing {
         step.digest = string("digest").flatMap { UInt64($0, radix: 16) } ?? 0
         step.isReferenced = self["referenced"] != nil
         if let signal = string("signal") { step.subject = .signal(signal) }
+        step.origin.request = string("request")
         if let failed = string("attempt_of") { step.subject = .attempt(failed) }
         if let child = self["child"], let id = child.id {
             step.subject = .child(JobLink(board: child.string("board") ?? "default", id: id, position: 0))

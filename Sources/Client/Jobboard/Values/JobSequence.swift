@@ -73,3 +73,17 @@ public struct JobSequence: AsyncSequence, Sendable {
         }
     }
 }
+
+extension JobSequence {
+    /// The same related jobs without the marks among their steps, which an `onTrash` job might take for work to undo.
+    var withoutMarks: JobSequence {
+        guard case .related(_, let fetch) = source else { return self }
+        return JobSequence { (cursor: String) throws(JobboardError) -> RelatedJobs in
+            var page = try await fetch(cursor)
+            for index in page.jobs.indices where page.jobs[index].steps.contains(where: \.isMark) {
+                page.jobs[index].changeWorkflow { $0.steps = StepList($0.steps.filter { !$0.isMark }) }
+            }
+            return page
+        }
+    }
+}

@@ -9,7 +9,8 @@ extension JobboardError {
         do {
             return try await read()
         } catch var error as JobboardError {
-            (error.message, error.outcome) = ("\(effect), but its result can't be read: \(error.message)", .applied)
+            error.message = "\(effect), but its result can't be read: \(error.message)"
+            error.outcome = .applied
             throw error
         }
     }

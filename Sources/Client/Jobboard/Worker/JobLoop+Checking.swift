@@ -6,9 +6,16 @@ extension JobLoop {
         let context = JobboardWorker.Context(job, loop: self)
         guard context.steps.hasRecord, context.checkpoints.outcome ?? context.steps.refusedOutcome == nil else { return nil }
         var thrown: (any Error)?
-        do { _ = try await context.run(handler) } catch { thrown = error }
+        do {
+            if case .consume = try await context.run(handler) { await context.steps.checkCompletion() }
+        } catch {
+            thrown = error
+        }
         try Task.checkCancellation()
-        if let error = context.steps.failedRead { throw error }
+        if let error = context.steps.failedRead {
+            guard error.reason == .forgotten else { throw error }
+            return "the result of a child is gone: \(error.message)"
+        }
         if case .held(let reason) = context.steps.interruption ?? thrown.map(Self.report(of:)) { return reason }
         guard let thrown, context.steps.interruption == nil, !(thrown is JobboardWorker.Retry) else { return nil }
         // The old code gets a recorded error too, which may keep other branches from their steps.
@@ -22,7 +29,8 @@ extension JobLoop {
 extension Replay {
     /// Leaves out a settled step before a replayed result: it may be inside that step, where no replay asks for it.
     fileprivate var firstUnreached: String? {
-        var (first, isBeforeResult) = (nil as String?, false)
+        var first = nil as String?
+        var isBeforeResult = false
         for step in claim.steps.reversed() where !step.isLate && step.state != .reopened && step.state != .withdrawn {
             guard let name = step.attemptOf ?? (step.isInternal ? nil : step.name) else { continue }
             if names.contains(Array(name.utf8)) {

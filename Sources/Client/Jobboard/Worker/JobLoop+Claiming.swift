@@ -6,13 +6,13 @@ import ServiceLifecycle
 extension JobLoop {
     /// The result of one of the loop's child tasks.
     enum Step: Sendable {
-        case claimed([Job], HeldSession)
+        case claimed([Job], WorkerSession)
         /// The claim failed or was cancelled, and the pause after it is over: claim again.
         case retryClaim
         /// A job is done with. If its handler could not begin, this is why.
         case handled(JobboardWorker.CannotRun?)
         /// A job's outcome waits for a quota. It frees its slot, since this worker may be the only one that can make space.
-        case blocked(SavedOutcome, Job, HeldSession)
+        case blocked(SavedOutcome, Job, WorkerSession)
         case unblocked
         /// A job was abandoned without running its handler.
         case abandoned
@@ -61,11 +61,11 @@ extension JobLoop {
                 // Outcomes must not pile up, and to stop claiming could keep the quota full forever.
                 let failure = "quota_exceeded: the follow-ups wait for a quota, and the outcome is too large to save"
                 let report: Report =
-                    blocked <= max(slots, Self.maxBlocked) ? .hold(outcome) : .verdict(.abandon(failure: failure))
+                    blocked <= max(slots, Self.maxBlocked) ? .awaitQuota(outcome) : .verdict(.abandon(failure: failure))
                 configuration.isBusy(true)
                 group.addTask {
                     defer { configuration.isBusy(false) }
-                    await hold(report, of: job, session)
+                    await keepSending(report, of: job, session)
                     return .unblocked
                 }
             case .unblocked: blocked -= 1
@@ -93,7 +93,7 @@ extension JobLoop {
     }
 
     private func begin(
-        _ job: Job, _ session: HeldSession, isAbandoning: Bool, in group: inout ThrowingTaskGroup<Step, any Error>
+        _ job: Job, _ session: WorkerSession, isAbandoning: Bool, in group: inout ThrowingTaskGroup<Step, any Error>
     ) {
         configuration.isBusy(true)
         group.addTask {

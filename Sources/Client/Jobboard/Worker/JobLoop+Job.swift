@@ -14,7 +14,7 @@ extension JobLoop {
         /// Whether the outcome has been reported.
         case decided(Delivery)
         /// The claim has ended, mostly with its session. The job as it is now may tell why.
-        case lost(HeldSession.End, Job?)
+        case lost(WorkerSession.End, Job?)
         /// The handler has consumed its job itself.
         case consumed(Job)
         /// A task that only waits was cancelled.
@@ -26,7 +26,7 @@ extension JobLoop {
 
     /// Runs the handler and carries out its verdict, as long as the session lives that owns the claim. If the cluster can't carry
     /// out the verdict at present, it is sent again for as long as the claim lasts.
-    func handle(_ job: Job, _ session: HeldSession) async -> Step {
+    func handle(_ job: Job, _ session: WorkerSession) async -> Step {
         let claim = JobboardWorker.Context(job, loop: self)
         var hasEndedClaim = false
         var result: [UInt8]?
@@ -37,11 +37,11 @@ extension JobLoop {
                 group.addTask { await awaitGrace(after: timeout, claim) }
             }
             group.addTask {
-                for await reason in claim.steps.overdue.stream { return .suspended(.held(reason)) }
+                for await _ in claim.steps.stuck.stream { return .suspended(.unstarted(delay: nil)) }
                 return .released
             }
             var trouble: JobboardWorker.CannotRun?
-            var lost: (end: HeldSession.End, job: Job?)?
+            var lost: (end: WorkerSession.End, job: Job?)?
             var blocked: SavedOutcome?
             var isConsumed = false
             var isDeciding = false
@@ -52,7 +52,8 @@ extension JobLoop {
                 switch part {
                 // No other worker can get the job, so the handler may finish.
                 case .consumed(let complete):
-                    (isConsumed, hasEndedClaim) = (true, true)
+                    isConsumed = true
+                    hasEndedClaim = true
                     if !isDeciding { warn(ofLostSignals: complete.lostSignals, job) }
                 case .answered where isConsumed && !isDeciding, .suspended where isConsumed && !isDeciding: group.cancelAll()
                 case .threw(let error) where isConsumed && !isDeciding:
@@ -61,21 +62,20 @@ extension JobLoop {
                 case .overdue where isConsumed: break
                 case .answered(let verdict) where isOpen:
                     isDeciding = true
-                    group.addTask { .decided(await carryOut(.verdict(verdict), claim.steps.jobWithProgress, claim.checkpoints)) }
+                    group.addTask { .decided(await carryOut(.verdict(verdict), claim.steps.jobWithProgress, claim.steps)) }
                 case .threw(let error) where isOpen:
                     isDeciding = true
                     trouble = error as? JobboardWorker.CannotRun
                     let report = Self.report(of: error)
-                    group.addTask { .decided(await carryOut(report, claim.steps.jobWithProgress, cause: error)) }
+                    group.addTask { .decided(await carryOut(report, claim.steps.jobWithProgress, claim.steps, cause: error)) }
                 case .suspended(let report) where isOpen:
                     isDeciding = true
-                    group.addTask { .decided(await carryOut(report, job)) }
+                    group.addTask { .decided(await carryOut(report, job, claim.steps)) }
                 case .overdue(let timeout) where isOpen:
                     isDeciding = true
                     claim.logger.error("the handler still runs after its timeout; it keeps its slot until it returns")
-                    group.addTask {
-                        .decided(await carryOut(.verdict(Self.verdict(exceeding: timeout)), claim.steps.jobWithProgress))
-                    }
+                    let report = Report.verdict(Self.verdict(exceeding: timeout))
+                    group.addTask { .decided(await carryOut(report, claim.steps.jobWithProgress, claim.steps)) }
                 case .decided(let delivery):
                     group.cancelAll()
                     if case .blocked(let outcome) = delivery { blocked = outcome }
@@ -94,12 +94,13 @@ extension JobLoop {
             }
             return blocked.map { .blocked($0, job, session) } ?? .handled(trouble)
         }
+        claim.steps.closeOutput()
         if case .handled = step, !hasEndedClaim { await claim.steps.reportEnd(result: result) }
         return step
     }
 
     /// Sends the report of a blocked job until it is accepted, or the claim ends.
-    func hold(_ report: Report, of job: Job, _ session: HeldSession) async {
+    func keepSending(_ report: Report, of job: Job, _ session: WorkerSession) async {
         await withTaskGroup(of: Bool.self) { group in
             group.addTask {
                 _ = await carryOut(report, job)
@@ -113,7 +114,7 @@ extension JobLoop {
     }
 
     /// A heartbeat tells only that a claim has ended, so the job is read to find out why.
-    private func awaitEnd(ofClaimOn job: Job, _ session: HeldSession) async -> Part {
+    private func awaitEnd(ofClaimOn job: Job, _ session: WorkerSession) async -> Part {
         guard let end = await session.end(of: job.fence ?? 0) else { return .released }
         guard end.isUnexplained, let now = await board.current(job) else { return .lost(end, nil) }
         return now.state == .complete && now.fence == job.fence ? .consumed(now) : .lost(end, now)
@@ -125,7 +126,7 @@ extension JobLoop {
         guard case .overdue = part else { return part }
         // Reading the callers may be slow, and must not extend the wait.
         return await withTaskGroup(of: Part?.self, returning: Part.self) { group in
-            group.addTask { await holdsUpHook(claim) ? nil : part }
+            group.addTask { await delaysHook(claim) ? nil : part }
             group.addTask { await wait(.milliseconds(Replay.limits.windUpMilliseconds) - Self.grace, then: part) }
             defer { group.cancelAll() }
             for await case let first? in group { return first }
@@ -134,7 +135,7 @@ extension JobLoop {
     }
 
     /// Whether a failure could now start an `onTrash` job beside the work that it undoes, also through a retry or a cancel.
-    private func holdsUpHook(_ claim: JobboardWorker.Context) async -> Bool {
+    private func delaysHook(_ claim: JobboardWorker.Context) async -> Bool {
         let job = claim.steps.jobWithProgress
         if job.onTrash != nil, job.isInLastAttempt || claim.steps.withReplay({ $0.gate.working > 0 }) { return true }
         // A child is a step of its callers.
@@ -186,11 +187,14 @@ extension JobLoop {
         }
         do { part = .answered(try await handler(claim)) } catch { part = .threw(error) }
         await claim.steps.stopWatching()
+        if case .answered(.consume) = part, !configuration.runsScripts {
+            if !Task.isCancelled { await claim.steps.checkCompletion() }
+            claim.steps.noteUnreadWaits()
+        }
         // Whatever middleware has made of the error.
         if case .failure(let error) = claim.steps.withReplay({ $0.ending }) { return .threw(error) }
         if let report = claim.steps.interruption { return .suspended(report) }
         if claim.steps.isCutShort { return .answered(.abandon()) }
-        if case .answered(.consume) = part, !Task.isCancelled { await claim.steps.warnOfLostSignals() }
         guard case .threw(let error) = part else { return part }
         if let report = (error as? JobboardWorker.Suspend)?.report { return .suspended(report) }
         await claim.steps.fail(with: error)
@@ -220,7 +224,7 @@ extension JobLoop {
         return .verdict(.abandon(failure: "\(error)"))
     }
 
-    private func logLoss(of job: Job, _ end: HeldSession.End, now: Job?) {
+    private func logLoss(of job: Job, _ end: WorkerSession.End, now: Job?) {
         var message: Logger.Message = "claim lost"
         var reason = end.reason
         if let now {

@@ -18,17 +18,22 @@ extension JobLoop {
         case postpone(SavedOutcome, in: CheckpointStore, refusal: JobboardError)
         /// The outcome is too large to save, so it waits for a quota for as long as the claim lasts, unless the job
         /// `blocksOwnGroup`.
-        case hold(SavedOutcome)
+        case awaitQuota(SavedOutcome)
+
+        var savesOutcome: Bool { if case .postpone = self { true } else { false } }
     }
 
     enum Delivery: Sendable {
         case done, failed
-        /// It has waited long for a quota and can't be saved. The caller is to send it as `hold`, outside the job's slot.
+        /// It has waited long for a quota and can't be saved. The caller is to send it as `awaitQuota`, outside the job's slot.
         case blocked(SavedOutcome)
     }
 
     /// How long follow-ups wait for a quota. There is a limit, since this worker may be the only one that can make space.
     private static let quotaWait = Duration.seconds(300)
+
+    /// Another attempt would repeat the work.
+    private static let unsaved = "the handler finished, but its outcome was refused, and can't be saved for another attempt"
 
     /// Abandons a job without running its handler.
     func abandon(unstarted job: Job) async {
@@ -36,18 +41,16 @@ extension JobLoop {
     }
 
     /// Sends the report until the cluster answers or the task is cancelled, because the claim is lost or the worker is shut down.
-    /// - Parameter checkpoints: nil if no handler has run.
+    /// - Parameter run: nil if no handler has run.
     /// - Parameter cause: what the handler has thrown.
-    func carryOut(_ report: Report, _ job: Job, _ checkpoints: CheckpointStore? = nil, cause: (any Error)? = nil) async
-        -> Delivery
-    {
+    func carryOut(_ report: Report, _ job: Job, _ run: StepStore? = nil, cause: (any Error)? = nil) async -> Delivery {
         var report = options.atMostOnce ? lastReport(report, cause: cause) : report
         var pauses = Self.backoff(shortest: 200, longest: 2000)
         var fullSince: Duration?
         var isCompensating = false
         while true {
             do throws(JobboardError) {
-                try await send(report, job, cause: cause)
+                try await send(report, job, run, cause: cause)
                 if case .held(let reason) = report, !isCompensating {
                     logger.warning("job held", metadata: ["jobboard.job": "\(job.id)", "jobboard.reason": "\(reason)"])
                 }
@@ -72,7 +75,7 @@ extension JobLoop {
                     let since: Duration = fullSince ?? clock.now
                     fullSince = since
                     mayPass = clock.now - since < Self.quotaWait
-                    if !mayPass, case .hold(let outcome) = report { mayPass = await !blocksOwnGroup(job, outcome) }
+                    if !mayPass, case .awaitQuota(let outcome) = report { mayPass = await !blocksOwnGroup(job, outcome) }
                 }
                 // No later claim could deliver a saved outcome.
                 if options.atMostOnce, !mayPass, case .verdict(.consume(let result, let followUps)) = report,
@@ -83,12 +86,12 @@ extension JobLoop {
                 }
                 var isLogged = false
                 if case .suspend(let plan) = report {
-                    if Self.holdsBack(plan, error) { mayPass = false }
+                    if Self.mustWaitForSpace(plan, error) { mayPass = false }
                     isLogged = warnIfFull(error, job)
                 }
                 guard mayPass, !Task.isCancelled else {
                     if !isLogged { logger.warning("can't report the job's outcome", metadata: details) }
-                    guard !mayPass, let other = Self.replacement(of: report, refusedWith: error, job, checkpoints) else {
+                    guard !mayPass, let other = Self.replacement(of: report, refusedWith: error, job, run?.checkpoints) else {
                         return .failed
                     }
                     report = other
@@ -122,7 +125,7 @@ extension JobLoop {
             // The work is done, and doing it again would end in the same refusal.
             return Report.trash("the handler finished, but its result or follow-ups were refused: \(error)")
         case .suspend(let plan):
-            if holdsBack(plan, error) { return Report.unstarted(delay: .milliseconds(Int.random(in: 2000...4000))) }
+            if mustWaitForSpace(plan, error) { return Report.unstarted(delay: .milliseconds(Int.random(in: 2000...4000))) }
             let reason = "the job's waits or children were refused: \(error)"
             if error.code == .forbidden || error.code == .unsupported
                 || mayAcceptLater(plan.children, of: job, refusedWith: error)
@@ -135,15 +138,14 @@ extension JobLoop {
             if error.code == .tooLarge || error.code == .invalidArgument { return Report.trash(reason) }
             return [.forbidden, .unsupported, .quotaExceeded].contains(error.code)
                 ? Report.verdict(.abandon(failure: reason)) : nil
-        case .hold: return Report.verdict(.abandon(failure: "\(error)"))
-        case .postpone(_, _, let refusal):
-            return Report.verdict(.abandon(failure: "\(refusal)"))
+        case .awaitQuota: return Report.trash("\(unsaved): \(error)")
+        case .postpone(_, _, let refusal): return Report.trash("\(unsaved): \(refusal)")
         case .verdict(.abandon), .held, .trash, .unstarted: return nil
         }
     }
 
     /// Whether the children must wait for space. The job then frees its slot, since this worker may be the one to make space.
-    private static func holdsBack(_ plan: SuspensionPlan, _ error: JobboardError) -> Bool {
+    private static func mustWaitForSpace(_ plan: SuspensionPlan, _ error: JobboardError) -> Bool {
         let codes: [JobboardError.Code] = [.quotaExceeded, .paused, .overloaded, .readOnly]
         return codes.contains(error.code) && !plan.children.isEmpty
     }
@@ -154,7 +156,8 @@ extension JobLoop {
         switch error.code {
         case .quotaExceeded: return true
         case .notFound: return !followUps.isEmpty
-        case .duplicate: return followUps.contains { $0.key != nil && $0.onConflict != .same } && !collide(followUps, with: job)
+        case .duplicate:
+            return followUps.contains { $0.key != nil && $0.chosenConflict != .same } && !collide(followUps, with: job)
         default: return false
         }
     }
@@ -184,13 +187,12 @@ extension JobLoop {
 
     /// In a separate task, which a cancellation does not reach: a report that was sent should get its answer, and a shutdown that
     /// cancels handlers must still give their jobs back.
-    private func send(_ report: Report, _ job: Job, cause: (any Error)?) async throws(JobboardError) {
-        let sending = Task { () async -> Result<Void, JobboardError> in
-            do throws(JobboardError) { return .success(try await perform(report, job, cause: cause)) } catch {
-                return .failure(error)
-            }
+    private func send(_ report: Report, _ job: Job, _ run: StepStore?, cause: (any Error)?) async throws(JobboardError) {
+        let sending = Task { () async -> JobboardError? in
+            if let error = await run?.prepare(for: report) { return error }
+            return await Self.refusal { () async throws(JobboardError) in try await perform(report, job, cause: cause) }
         }
-        try await sending.value.get()
+        if let error = await sending.value { throw error }
     }
 
     private func perform(_ report: Report, _ job: Job, cause: (any Error)? = nil) async throws(JobboardError) {
@@ -226,7 +228,7 @@ extension JobLoop {
         case .postpone(let outcome, let checkpoints, let refusal):
             try await save(outcome.json, of: job, in: checkpoints)
             try await perform(.verdict(.abandon(failure: "\(refusal); the outcome is saved for the next attempt")), job)
-        case .hold(let outcome):
+        case .awaitQuota(let outcome):
             try await perform(.verdict(.consume(resultJSON: outcome.result, followUps: outcome.followUps)), job)
         case .trash(let reason):
             _ = try await board.trash(

@@ -41,7 +41,7 @@ extension JobLoop {
             let option = configuration.runsScripts ? "--at-most-once" : "atMostOnce"
             return .trash("a job with \(option) can't wait, retry a step or continue; call it as a child of a job that does")
         case .held(let reason): return .trash(reason)
-        case .verdict, .unstarted, .trash, .postpone, .hold: return report
+        case .verdict, .unstarted, .trash, .postpone, .awaitQuota: return report
         }
     }
 }

@@ -16,6 +16,8 @@ struct JobLoop: Sendable {
     let logger: Logger
     let options: JobboardWorker.HandlerOptions
     let handler: JobboardWorker.Handler
+    /// For the attempts of steps. `handler` is wrapped already.
+    var middleware: [any JobboardWorker.Middleware] = []
     let lastWarningOfRoom = NIOLockedValueBox<Duration?>(nil)
     let isStopping = NIOLockedValueBox<Bool>(false)
 

@@ -17,8 +17,11 @@ extension JobboardWorker {
         let steps: StepStore
         var checkpoints: CheckpointStore { steps.checkpoints }
 
-        init(_ job: Job, loop: JobLoop) {
-            let steps = StepStore(job, loop: loop)
+        init(_ job: Job, loop: JobLoop) { self.init(StepStore(job, loop: loop)) }
+
+        init(_ steps: StepStore) {
+            let job = steps.job
+            let loop = steps.loop
             self.steps = steps
             self.job = steps.checkpoints.jobWithoutSteps
             board = loop.board
@@ -29,7 +32,7 @@ extension JobboardWorker {
         }
 
         /// The jobs that this one was posted after, with their states and results; see `JobBoard.parentsPage`.
-        public func parents() -> JobSequence { board.parents(of: job.id, board: job.board) }
+        public func parents() -> JobSequence { board.parents(of: job.id, board: job.board).withoutMarks }
 
         /// Stores how far the work has come, as JSON of at most 64 KiB. Later claims read it with `job.checkpoint(as:)`.
         /// - Throws: `not_claimed`, `not_owner` or `stale_fence` if the claim is lost; `too_large`, `invalid_argument`.
@@ -40,7 +43,10 @@ extension JobboardWorker {
         /// Stores a checkpoint that is given as JSON text; empty removes it. The results of steps stay.
         public func saveCheckpoint(json: [UInt8]) async throws(JobboardError) {
             guard !steps.isUnwinding else { throw JobboardError(.notClaimed, "job \(job.id) is being suspended") }
-            if !steps.loop.isChecking { try await checkpoints.save(json) }
+            guard !steps.loop.isChecking else { return }
+            // A checkpoint inside a step doesn't keep the next run from repeating the code before that step.
+            if let error = await steps.flushOutput(isFinal: steps.currentWork == nil) { throw error }
+            try await checkpoints.save(json)
         }
 
         /// Once the job has steps, other code has been able to read the details.

@@ -169,7 +169,7 @@ public final class JobboardWorker: Service, Sendable {
             JobLoop(
                 board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
                 clock: clock, logger: logger, options: registered.options,
-                handler: isChecking ? registered.handler : wrapped(registered.handler))
+                handler: isChecking ? registered.handler : wrapped(registered.handler), middleware: middleware)
         }
         guard !loops.isEmpty else { throw JobboardError(.invalidArgument, "no handler is registered") }
         return loops

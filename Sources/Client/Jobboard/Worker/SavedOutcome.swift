@@ -11,7 +11,8 @@ package struct SavedOutcome: Sendable, Equatable {
     package var followUps: [NewJob]
 
     package init(result: [UInt8]?, followUps: [NewJob]) {
-        (self.result, self.followUps) = (result, followUps)
+        self.result = result
+        self.followUps = followUps
     }
 
     package init(json: [UInt8]) throws {

@@ -5,8 +5,8 @@ import NIOConcurrencyHelpers
 /// Keeps a worker's session alive with one heartbeat for all its jobs, and opens another one if it ends.
 final class SessionKeeper: Sendable {
     private struct State {
-        var session: HeldSession?
-        var waiters: [UInt64: AsyncStream<HeldSession>.Continuation] = [:]
+        var session: WorkerSession?
+        var waiters: [UInt64: AsyncStream<WorkerSession>.Continuation] = [:]
         var lastWaiter: UInt64 = 0
     }
 
@@ -22,6 +22,8 @@ final class SessionKeeper: Sendable {
     private let clock: WorkerClock
     private let logger: Logger
     private let state = NIOLockedValueBox(State())
+    /// The worker says only once that its cluster is too old for output.
+    let hasWarnedOfOutput = NIOLockedValueBox(false)
 
     init(board: any JobBoard, ttl: Duration, checksClaims: Bool, entity: NewEntity, clock: WorkerClock, logger: Logger) {
         self.board = board
@@ -34,8 +36,8 @@ final class SessionKeeper: Sendable {
     }
 
     /// The session that lives now; waits for one if there is none. Nil if the task is cancelled first.
-    func current() async -> HeldSession? {
-        let (sessions, waiter) = AsyncStream.makeStream(of: HeldSession.self)
+    func current() async -> WorkerSession? {
+        let (sessions, waiter) = AsyncStream.makeStream(of: WorkerSession.self)
         let (session, number) = state.withLockedValue { state in
             state.lastWaiter += 1
             if state.session == nil { state.waiters[state.lastWaiter] = waiter }
@@ -46,7 +48,7 @@ final class SessionKeeper: Sendable {
         return await sessions.first { _ in true }
     }
 
-    private func change(to session: HeldSession?) {
+    private func change(to session: WorkerSession?) {
         let waiters = state.withLockedValue { state in
             state.session = session
             defer { if session != nil { state.waiters = [:] } }
@@ -68,16 +70,16 @@ final class SessionKeeper: Sendable {
                     asked = clock.now
                     _ = try await board.sendHeartbeat(of: session, timeout: ttl / 4)
                 }
-                let held = HeldSession(session)
+                let live = WorkerSession(session)
                 pauses.reset()
-                change(to: held)
+                change(to: live)
                 // Beside the heartbeats, which must not wait for it.
                 async let _: Void = announce(session)
-                guard let end = await attend(held, until: asked + ttl) else { return }
+                guard let end = await attend(live, until: asked + ttl) else { return }
                 logger.warning(
                     "the worker's session has ended and its claims are lost", metadata: ["jobboard.reason": "\(end.reason)"])
                 change(to: nil)
-                held.end(end)
+                live.end(end)
             } catch {
                 if error.code == .cancelled { return }
                 guard error.isRetriable else { throw error }
@@ -89,9 +91,9 @@ final class SessionKeeper: Sendable {
 
     /// Asks for the fences of the session's claims, including any whose answer is still on its way. Nil if it has just ended.
     func claims() async throws(JobboardError) -> [UInt64]? {
-        guard let held = state.withLockedValue({ $0.session }) else { return [] }
+        guard let live = state.withLockedValue({ $0.session }) else { return [] }
         do throws(JobboardError) {
-            return try await board.sendHeartbeat(of: held.session, timeout: nil)
+            return try await board.sendHeartbeat(of: live.session, timeout: nil)
         } catch {
             guard error.code == .sessionExpired else { throw error }
             return nil
@@ -137,10 +139,10 @@ final class SessionKeeper: Sendable {
     }
 
     /// Keeps the session and checks its claims, until it has ended. Nil if the task was cancelled.
-    private func attend(_ held: HeldSession, until end: Duration) async -> HeldSession.End? {
-        await withTaskGroup(of: HeldSession.End?.self, returning: HeldSession.End?.self) { group in
-            group.addTask { await self.keep(held, until: end) }
-            if checksClaims { group.addTask { await self.check(held) } }
+    private func attend(_ live: WorkerSession, until end: Duration) async -> WorkerSession.End? {
+        await withTaskGroup(of: WorkerSession.End?.self, returning: WorkerSession.End?.self) { group in
+            group.addTask { await self.keep(live, until: end) }
+            if checksClaims { group.addTask { await self.check(live) } }
             let first = await group.next()
             group.cancelAll()
             return first ?? nil
@@ -149,28 +151,28 @@ final class SessionKeeper: Sendable {
 
     /// Sends further heartbeats while a job runs for long, so that its handler soon learns if the claim has ended. Short jobs and
     /// an idle worker cause none. Nil if the task was cancelled.
-    private func check(_ held: HeldSession) async -> HeldSession.End? {
+    private func check(_ live: WorkerSession) async -> WorkerSession.End? {
         var rest = Self.firstCheck
         while true {
-            await held.waitForClaim()
-            let before = held.fences
+            await live.waitForClaim()
+            let before = live.fences
             do { try await clock.sleep(for: rest) } catch { return nil }
-            let known = held.fences
+            let known = live.fences
             rest = Self.firstCheck
             guard !known.isDisjoint(with: before) else { continue }
             rest = Self.checkPause
             do throws(JobboardError) {
-                held.end(known, except: try await board.sendHeartbeat(of: held.session, timeout: ttl / 4))
+                live.end(known, except: try await board.sendHeartbeat(of: live.session, timeout: ttl / 4))
             } catch {
                 // Other errors are for the regular heartbeats to judge.
-                if error.code == .sessionExpired { return HeldSession.End(reason: "\(error)", isCertain: true) }
+                if error.code == .sessionExpired { return WorkerSession.End(reason: "\(error)", isCertain: true) }
             }
         }
     }
 
     /// Sends a heartbeat every quarter of the time to live, until the session has ended. Nil if the task was cancelled.
     /// - Parameter end: when the session may end by our clock unless a heartbeat is answered.
-    private func keep(_ held: HeldSession, until end: Duration) async -> HeldSession.End? {
+    private func keep(_ live: WorkerSession, until end: Duration) async -> WorkerSession.End? {
         var end = end
         let pause = ttl / 4
         var rest = pause
@@ -179,19 +181,22 @@ final class SessionKeeper: Sendable {
             do { try await clock.sleep(for: rest) } catch { return nil }
             let asked = clock.now
             guard asked < end else {
-                return HeldSession.End(reason: "heartbeats timed out\(trouble)", isCertain: false)
+                return WorkerSession.End(reason: "heartbeats timed out\(trouble)", isCertain: false)
             }
-            let known = held.fences
+            let known = live.fences
             do {
-                let (fences, jobs) = try await heartbeat(of: held.session, timeout: min(end - asked, pause))
-                (end, rest, trouble) = (asked + ttl, pause, "")
-                held.end(known, except: fences)
-                let strays = held.strays(among: jobs.isEmpty ? [] : fences)
+                let (fences, jobs) = try await heartbeat(of: live.session, timeout: min(end - asked, pause))
+                end = asked + ttl
+                rest = pause
+                trouble = ""
+                live.end(known, except: fences)
+                let strays = live.strays(among: jobs.isEmpty ? [] : fences)
                 await abandon(zip(fences, jobs).filter { strays.contains($0.0) }, timeout: pause)
             } catch {
                 if error.code == .cancelled { return nil }
-                if error.code == .sessionExpired { return HeldSession.End(reason: "\(error)", isCertain: true) }
-                (rest, trouble) = (min(pause, .milliseconds(100)), ": \(error)")
+                if error.code == .sessionExpired { return WorkerSession.End(reason: "\(error)", isCertain: true) }
+                rest = min(pause, .milliseconds(100))
+                trouble = ": \(error)"
                 logger.notice("heartbeat failed", metadata: ["jobboard.error": "\(error)"])
             }
         }

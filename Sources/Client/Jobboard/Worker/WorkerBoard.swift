@@ -16,6 +16,8 @@ package protocol WorkerBoard: TrashingJobBoard {
     @discardableResult
     func perform(_ command: WorkflowCommand, timeout: Duration?) async throws(JobboardError) -> Job
 
+    func emit(_ want: EmitRequest, timeout: Duration?) async throws(JobboardError)
+
     func stepsPage(
         of id: JobID, settledAfter order: UInt64, limit: Int, board: String?, timeout: Duration?
     ) async throws(JobboardError) -> StepsPage

@@ -93,7 +93,8 @@ final class CallConversation: Conversation {
         effects += actions.closes.map { .close(connection: $0) }
         if let connect = actions.connect { effects.append(.connect(node: connect.node, connection: connect.connection)) }
         for completion in actions.completions {
-            let (waiter, reply) = (completion.waiter, completion.reply)
+            let waiter = completion.waiter
+            let reply = completion.reply
             effects.append(.resume { waiter.resume(returning: reply) })
         }
         if actions.finished { isClosed = true }

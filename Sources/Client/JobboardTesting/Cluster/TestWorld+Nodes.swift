@@ -11,7 +11,9 @@ extension TestWorld {
 
     mutating func start(_ node: Int) {
         guard nodes[node].engine == nil else { return }
-        let (voters, seed, moment) = (nodes.map(\.id), nextSeed(), moment)
+        let voters = nodes.map(\.id)
+        let seed = nextSeed()
+        let moment = moment
         var settings = settings
         settings.timeZoneFile = systemTimeZoneFile
         nodes[node].start(voters: voters, settings: settings, seed: seed, now: moment)
@@ -65,7 +67,7 @@ extension TestWorld {
         case .computeDigest(let state): step(node, [.digestComputed(state.index, Fingerprint.of(state.machine))])
         case .notice, .raiseFolder: break
         case .halt(let reason): preconditionFailure("node \(nodes[node].id) halted: \(reason)")
-        case .answer, .takeSnapshot, .journal, .openSnapshot, .storeChunk, .repair, .combine, .finishSnapshot, .release, .meet,
+        case .answer, .takeSnapshot, .archive, .openSnapshot, .storeChunk, .repair, .combine, .finishSnapshot, .release, .meet,
             .backup, .eraseLog, .details:
             preconditionFailure(
                 "\(effect) of a node that takes no snapshots or backups, keeps no journal and has no corrupt blocks")

@@ -7,7 +7,11 @@ package struct ArchivePlan: Sendable, Equatable {
         /// In milliseconds.
         package var age: UInt64
 
-        package init(node: UInt64, bytes: UInt64, age: UInt64) { (self.node, self.bytes, self.age) = (node, bytes, age) }
+        package init(node: UInt64, bytes: UInt64, age: UInt64) {
+            self.node = node
+            self.bytes = bytes
+            self.age = age
+        }
     }
 
     package static let maxLimits = 64
@@ -36,7 +40,7 @@ package struct ArchivePlan: Sendable, Equatable {
     /// The positions before `end` that some member holds.
     package func kept(before end: UInt64) -> RangeSet<UInt64> { wanted(before: end).subtracting(lost) }
 
-    /// The same with those that are lost.
+    /// The positions before `end` that the archive should have, including the lost ones.
     package func wanted(before end: UInt64) -> RangeSet<UInt64> { RangeSet(min(first, end)..<end).subtracting(skipped) }
 
     package func keeps(_ position: UInt64) -> Bool {

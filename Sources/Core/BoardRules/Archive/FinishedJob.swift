@@ -12,7 +12,10 @@ package struct FinishedJob: Sendable, Equatable {
     package var consumed: UInt64
     package var fate = Fate.complete
 
-    package init(_ job: Job, consumed: UInt64) { (self.job, self.consumed) = (job, consumed) }
+    package init(_ job: Job, consumed: UInt64) {
+        self.job = job
+        self.consumed = consumed
+    }
 
     /// All that a command needs to purge it.
     package var outline: FinishedJob { outline(named: job.name) }

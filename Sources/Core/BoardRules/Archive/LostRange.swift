@@ -6,7 +6,10 @@ public struct LostRange: Sendable, Hashable, CustomStringConvertible {
     public let last: UInt64
 
     /// The positions must not be empty.
-    package init(_ positions: Range<UInt64>) { (first, last) = (positions.lowerBound, positions.upperBound - 1) }
+    package init(_ positions: Range<UInt64>) {
+        first = positions.lowerBound
+        last = positions.upperBound - 1
+    }
 
     /// Such as "16 to 30".
     public var description: String { first == last ? "\(first)" : "\(first) to \(last)" }

@@ -3,11 +3,20 @@ package struct PerPart<Value: Sendable>: Sendable {
     package var events: Value
     package var finished: Value
 
-    package init(events: Value, finished: Value) { (self.events, self.finished) = (events, finished) }
+    package init(events: Value, finished: Value) {
+        self.events = events
+        self.finished = finished
+    }
 
-    package init(all value: Value) { (events, finished) = (value, value) }
+    package init(all value: Value) {
+        events = value
+        finished = value
+    }
 
-    package init(_ value: (ArchivePart) -> Value) { (events, finished) = (value(.events), value(.finished)) }
+    package init(_ value: (ArchivePart) -> Value) {
+        events = value(.events)
+        finished = value(.finished)
+    }
 
     package subscript(part: ArchivePart) -> Value {
         get { part == .events ? events : finished }

@@ -11,6 +11,8 @@ package struct StoredPurgeStep: Sendable, Equatable {
     package var earlierRuns: [FinishedJob] = []
 
     package init(operation: UInt64, positions: Range<UInt64>, jobs: [FinishedJob]) {
-        (self.operation, self.positions, self.jobs) = (operation, positions, jobs)
+        self.operation = operation
+        self.positions = positions
+        self.jobs = jobs
     }
 }

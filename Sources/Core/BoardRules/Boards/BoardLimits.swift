@@ -5,7 +5,7 @@ package struct BoardLimits: Sendable, Equatable {
     package var boardNameBytes = 128
     /// The maximum length of `details` or `result`, in bytes.
     package var jsonBytes = 1 << 20
-    /// The same before format 4.
+    /// The maximum length of `details` or `result` before format 4.
     package var oldJSONBytes: Int { min(jsonBytes, 256 << 10) }
     /// From format 6 on, details of at least this length are *large*: the state has only a reference to them.
     package var largeDetailsBytes = 1024
@@ -26,6 +26,22 @@ package struct BoardLimits: Sendable, Equatable {
     package var signalBytes = 64 << 10
     package var inboxSignals = 1000
     package var inboxBytes = 1 << 20
+    /// The id of a request to a job.
+    package var requestBytes = 128
+    /// The closed requests of all boards, with their answers.
+    package var answersBytes = 64 << 20
+    /// The output of all boards, of one job, and one value.
+    package var outputBytes = 128 << 20
+    package var jobOutputBytes = 4 << 20
+    package var outputValueBytes = 64 << 10
+    /// What one job may emit, after a burst of `jobOutputBytes`.
+    package var outputBytesPerSecond = 2 << 20
+    /// The pairs of topic and step for which a job has values that are not final.
+    package var outputDrafts = 2048
+    package var outputCountsBytes = 16 << 10
+    /// One batch of output.
+    package var emitValues = 4096
+    package var emitBytes = 256 << 10
     /// A child's result up to this length is copied into its callers' steps.
     package var copiedResultBytes = 16 << 10
     /// A job that this many steps wait for can't be called.

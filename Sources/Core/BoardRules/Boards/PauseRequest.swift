@@ -8,7 +8,7 @@ package struct PauseRequest: Sendable, Equatable {
     package var reason: String?
     /// When the pause ends by itself.
     package var until: JobTimestamp?
-    /// The same as a duration. A request has one of them at most.
+    /// How long the pause lasts. A request has at most one of this and an end time.
     package var milliseconds: UInt64?
 
     package init(

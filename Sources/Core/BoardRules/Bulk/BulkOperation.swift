@@ -6,9 +6,9 @@ public struct BulkOperation: Sendable, Equatable {
     @nonexhaustive public enum State: UInt8, Sendable, CaseIterable {
         /// It continues automatically, even after a leader change.
         case running = 1
-        /// It has looked at all jobs, or has changed as many as it was to.
+        /// The operation has looked at all jobs, or has reached its limit.
         case done = 2
-        /// It was ended early. What it had changed stays changed.
+        /// The operation was ended early. Its changes so far remain.
         case cancelled = 3
 
         /// The state's name in the CLI and in JSON.

@@ -42,7 +42,10 @@ public struct BulkPreview: Sendable, Equatable {
         package var after: UInt64
         package var last: UInt64
 
-        package init(after: UInt64, last: UInt64) { (self.after, self.last) = (after, last) }
+        package init(after: UInt64, last: UInt64) {
+            self.after = after
+            self.last = last
+        }
 
         /// Like a purge, its preview goes through the archive before the memory. Clients see only a larger `after`.
         package init(archive position: UInt64, last: UInt64) { self.init(after: position | Self.archiveFlag, last: last) }

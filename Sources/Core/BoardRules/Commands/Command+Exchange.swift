@@ -31,8 +31,12 @@ extension NewJob {
     /// Whether the board takes all its fields as they are, so that the poster knows the job from its position and time.
     package var isTakenVerbatim: Bool {
         guard var rest = options?.values else { return true }
-        (rest.book, rest.tags, rest.traceparent) = (nil, [], nil)
-        (rest.leaseMilliseconds, rest.failureLimit, rest.lostClaimLimit) = (nil, nil, nil)
+        rest.book = nil
+        rest.tags = []
+        rest.traceparent = nil
+        rest.leaseMilliseconds = nil
+        rest.failureLimit = nil
+        rest.lostClaimLimit = nil
         rest.isFailureLimitDefault = false
         return rest == PostOptions.Values()
     }
@@ -40,8 +44,12 @@ extension NewJob {
     fileprivate var verbatimFields: RareFields? {
         guard options != nil else { return nil }
         var values = RareFields.Values()
-        (values.book, values.tags, values.traceparent) = (book, tags, traceparent)
-        (values.leaseMilliseconds, values.maxFailures, values.maxLostClaims) = (leaseMilliseconds, failureLimit, lostClaimLimit)
+        values.book = book
+        values.tags = tags
+        values.traceparent = traceparent
+        values.leaseMilliseconds = leaseMilliseconds
+        values.maxFailures = failureLimit
+        values.maxLostClaims = lostClaimLimit
         values.isMaxFailuresDefault = isMaxFailuresDefault
         return RareFields(values)
     }

@@ -53,7 +53,8 @@ package enum Command: Sendable, Equatable {
     /// The next part of a bulk operation, with the most jobs that it changes. Only a leader proposes it.
     case stepBulk(UInt64, changes: UInt32)
     /// Opens a session that can own claims and entities. If one with this key exists, that one is returned.
-    indirect case openOwningSession(SessionKey, who: String, ttlMilliseconds: UInt32)
+    /// `principal`: set by the node to a hash of who opens it; 0 if that is not known.
+    indirect case openOwningSession(SessionKey, who: String, ttlMilliseconds: UInt32, principal: UInt64 = 0)
     /// Ends such a session and gives its claims back.
     indirect case closeOwningSession(SessionKey)
     indirect case register(NewEntity, SessionKey)
@@ -89,7 +90,7 @@ extension Command {
             switch self {
             case .claim(_, _, _, _, let key, _): key
             case .claimNext(let want): want.session
-            case .openOwningSession(let key, _, _), .closeOwningSession(let key), .register(_, let key): key
+            case .openOwningSession(let key, _, _, _), .closeOwningSession(let key), .register(_, let key): key
             // Its operations have their own.
             case .exchange: nil
             // No default: a command that is left out would put its token in the log.
@@ -109,7 +110,8 @@ extension Command {
             case .claimNext(var want):
                 want.session = newValue
                 self = .claimNext(want)
-            case .openOwningSession(_, let who, let ttl): self = .openOwningSession(newValue, who: who, ttlMilliseconds: ttl)
+            case .openOwningSession(_, let who, let ttl, let principal):
+                self = .openOwningSession(newValue, who: who, ttlMilliseconds: ttl, principal: principal)
             case .closeOwningSession: self = .closeOwningSession(newValue)
             case .register(let entity, _): self = .register(entity, newValue)
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,

@@ -55,6 +55,8 @@ package struct CommandFacts: Sendable {
     package var onlyAddsResult = false
     /// The JSON value becomes the job's details.
     package var setsDetails = false
+    /// The size of emitted values, which have a budget of their own.
+    package var outputBytes = 0
 }
 
 extension Command {
@@ -112,7 +114,7 @@ extension Command {
                 tags: want.tags, textBytes: want.reason?.utf8.count ?? 0, fixedGrowth: StateCost.bulkOperation + want.textBytes)
         case .cancelBulk: CommandFacts(answer: .bulk)
         case .stepBulk, .planArchive, .stepStoredPurge, .moveResults, .holdJobs, .prolongClaims: CommandFacts(answer: .done)
-        case .openOwningSession(_, let who, _):
+        case .openOwningSession(_, let who, _, _):
             CommandFacts(
                 answer: .session, table: .owningSessions, who: who, fixedGrowth: StateCost.owningSession + who.utf8.count)
         case .closeOwningSession: CommandFacts(answer: .session)
@@ -171,7 +173,7 @@ extension CommandFacts {
     /// The size of everything in the command that can be large: details, results, failures and reasons.
     package var bodyBytes: Int {
         // By index, here and below: a loop over the jobs would copy each one.
-        newJobs.indices.reduce(textBytes + jsonBytes) { $0 + newJobs[$1].details.count }
+        newJobs.indices.reduce(textBytes + jsonBytes + outputBytes) { $0 + newJobs[$1].details.count }
     }
 
     /// The most bytes that the command adds to the state, without claims and kept outcomes.
@@ -237,7 +239,9 @@ package struct RepeatedRequest: Sendable, Equatable {
     package let operations: [RepeatedRequest]
 
     package init(_ call: SessionCommand) {
-        (session, sequence, acknowledgedBelow) = (call.session, call.sequence, call.acknowledgedBelow)
+        session = call.session
+        sequence = call.sequence
+        acknowledgedBelow = call.acknowledgedBelow
         if case .exchange(let commands) = call.command {
             operations = commands.map { RepeatedRequest(SessionCommand(operation: $0)) }
             answer = .exchanged

@@ -25,7 +25,9 @@ extension JobboardError {
         package let node: String?
 
         package init(_ kind: Kind, _ text: String, at node: String? = nil) {
-            (self.kind, self.text, self.node) = (kind, text, node)
+            self.kind = kind
+            self.text = text
+            self.node = node
         }
     }
 

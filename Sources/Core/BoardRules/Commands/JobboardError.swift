@@ -102,7 +102,7 @@ public struct JobboardError: Error, Sendable {
         package static let exchangeFull = Reason(rawValue: "exchange_full")
         /// For `not_found`: the node lacks some of the finished jobs that other nodes may have on disk. The client asks those.
         package static let askOthers = Reason(rawValue: "ask_others")
-        /// The same for a parent, which is known to have existed.
+        /// Like `askOthers`, but for a parent that is known to have existed.
         package static let askOthersForParent = Reason(rawValue: "ask_others_for_parent")
     }
 

@@ -19,6 +19,14 @@ package struct SessionKey: Hashable, Sendable {
     }
 }
 
+extension Command {
+    /// Says who opens a session that owns claims, whatever the client has put there. Other commands stay as they are.
+    package mutating func setPrincipal(_ principal: UInt64) {
+        guard case .openOwningSession(let key, let who, let ttl, _) = self else { return }
+        self = .openOwningSession(key, who: who, ttlMilliseconds: ttl, principal: principal)
+    }
+}
+
 /// Proves that a session belongs to a client: 128 random bits, which the client generates and presents once on each connection.
 /// Nodes neither store nor log it.
 package struct SessionToken: Hashable, Sendable, CustomStringConvertible {

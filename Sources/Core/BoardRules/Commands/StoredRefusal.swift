@@ -43,6 +43,16 @@ package final class StoredRefusal: Sendable {
         case compensating = 24
         /// The job's id.
         case lastClaim = 25
+        /// From format 7 on. The beginning of the message, and the id and name of the key's holder.
+        case keyOfOtherName = 26
+        /// The job's id.
+        case acceptsUnheldJob = 27
+        /// The job's id, and the limit.
+        case tooManyTopics = 28
+        /// The request's id.
+        case otherRequest = 29
+        /// The key.
+        case keyOfEndedJob = 30
     }
 
     package static let maxValues = 4
@@ -50,7 +60,10 @@ package final class StoredRefusal: Sendable {
     package let kind: Kind
     package let values: [String]
 
-    package init(_ kind: Kind, _ values: [String]) { (self.kind, self.values) = (kind, values) }
+    package init(_ kind: Kind, _ values: [String]) {
+        self.kind = kind
+        self.values = values
+    }
 
     package var error: JobboardError {
         func value(_ index: Int) -> String { index < values.count ? values[index] : "?" }
@@ -119,6 +132,19 @@ package final class StoredRefusal: Sendable {
                     reason: .compensating)
             case .lastClaim:
                 JobboardError(.invalidArgument, "job \(value(0)) runs at_most_once, so it can't be suspended, held or continued")
+            case .keyOfOtherName:
+                JobboardError(
+                    .duplicate,
+                    "\(value(0))the key is that of job \(value(1)), which has another name, '\(value(2))'; "
+                        + "use a key for each name, or set on_conflict to same to get that job")
+            case .acceptsUnheldJob:
+                JobboardError(.invalidArgument, "job \(value(0)) isn't held; accept it once the deployed code has held it")
+            case .tooManyTopics:
+                JobboardError(.tooLarge, "job \(value(0)) can emit on at most \(value(1)) topics before its next step ends")
+            case .otherRequest: JobboardError(.duplicate, "another request has the id '\(value(0))'; take a new one")
+            case .keyOfEndedJob:
+                JobboardError(
+                    .duplicate, "a job that has ended holds the key '\(value(0))' until its key_until, and takes no signals")
             case .overMaxBytes: JobboardError(.quotaExceeded, "board \(value(0)) would exceed its max_bytes of \(value(1))")
             case .overAllowance:
                 JobboardError(

@@ -13,17 +13,22 @@ package enum FlowCommand: Sendable, Equatable {
         var facts = CommandFacts(answer: .done, board: board)
         switch self {
         case .setGroup(let pattern, _, _):
-            (facts.table, facts.name) = (.settings, pattern)
+            facts.table = .settings
+            facts.name = pattern
             facts.fixedGrowth = StateCost.board + StateCost.policy + StateCost.groupRule
         case .setSchedule(let schedule):
             // The job's texts are checked and counted like those of a post.
             facts = Command.post(board: board, jobs: [schedule.job]).facts
-            (facts.answer, facts.table, facts.name) = (.done, .schedules, schedule.name)
+            facts.answer = .done
+            facts.table = .schedules
+            facts.name = schedule.name
             facts.fixedGrowth += schedule.cost - schedule.job.textBytes
             if case .cron(let text, let zone) = schedule.timing { facts.textBytes = text.utf8.count + zone.utf8.count }
         case .deleteGroup(let name), .deleteSchedule(let name), .pauseSchedule(let name, _): facts.name = name
         case .runSchedule(let name):
-            (facts.answer, facts.name, facts.onlyAddsWork) = (.posted(1), name, true)
+            facts.answer = .posted(1)
+            facts.name = name
+            facts.onlyAddsWork = true
             facts.fixedGrowth = StateCost.job + StateCost.rareFields + StateCost.extras
         }
         return facts

@@ -10,7 +10,9 @@ public struct GroupPolicy: Sendable, Equatable {
 
         /// Creates a rate of `count` claims per `period`.
         public init(_ count: Int, per period: Duration, burst: Int? = nil) {
-            (self.count, milliseconds, self.burst) = (count, period.clampedMilliseconds, burst)
+            self.count = count
+            milliseconds = period.clampedMilliseconds
+            self.burst = burst
         }
 
         /// The time in which `count` claims are allowed.
@@ -86,7 +88,10 @@ public struct GroupRule: Sendable, Equatable {
     /// The limits of each matching group.
     public let policy: GroupPolicy
 
-    package init(pattern: String, policy: GroupPolicy) { (self.pattern, self.policy) = (pattern, policy) }
+    package init(pattern: String, policy: GroupPolicy) {
+        self.pattern = pattern
+        self.policy = policy
+    }
 
     /// The pattern without its `*`; nil if it is an exact name.
     package static func prefix(of pattern: String) -> String? {
@@ -101,7 +106,8 @@ public struct GroupRule: Sendable, Equatable {
     package static func index(in rules: [GroupRule], for group: String) -> Int? {
         var group = group
         return group.withUTF8 { name in
-            var (best, longest): (Int?, Int) = (nil, 0)
+            var best: Int? = nil
+            var longest: Int = 0
             for index in rules.indices {
                 var text = rules[index].pattern
                 let length = text.withUTF8 { pattern in
@@ -111,7 +117,10 @@ public struct GroupRule: Sendable, Equatable {
                     for offset in 0..<count where pattern[offset] != name[offset] { return 0 }
                     return isPrefix ? pattern.count : Int.max
                 }
-                if length > longest { (best, longest) = (index, length) }
+                if length > longest {
+                    best = index
+                    longest = length
+                }
             }
             return best
         }
@@ -128,7 +137,8 @@ extension String {
     @inlinable package func withBytes(
         and other: String, _ compare: (UnsafeBufferPointer<UInt8>, UnsafeBufferPointer<UInt8>) -> Bool
     ) -> Bool {
-        var (left, right) = (self, other)
+        var left = self
+        var right = other
         return left.withUTF8 { bytes in right.withUTF8 { compare(bytes, $0) } }
     }
 }

@@ -17,7 +17,10 @@ public struct GroupStatus: Sendable, Equatable {
     /// For `group_rate`: when the next job can be claimed.
     public package(set) var limitedUntil: JobTimestamp?
 
-    package init(name: String, rule: GroupRule?) { (self.name, self.rule) = (name, rule) }
+    package init(name: String, rule: GroupRule?) {
+        self.name = name
+        self.rule = rule
+    }
 }
 
 /// The policies of a board, and a page of its groups.
@@ -30,6 +33,8 @@ public struct GroupsPage: Sendable, Equatable {
     public let cursor: String?
 
     package init(rules: [GroupRule], groups: [GroupStatus], cursor: String?) {
-        (self.rules, self.groups, self.cursor) = (rules, groups, cursor)
+        self.rules = rules
+        self.groups = groups
+        self.cursor = cursor
     }
 }

@@ -26,7 +26,10 @@ package struct BatchPart: Sendable, Hashable {
     /// Counts from 1, without gaps.
     package var number: UInt64
 
-    package init(series: UInt64, number: UInt64) { (self.series, self.number) = (series, number) }
+    package init(series: UInt64, number: UInt64) {
+        self.series = series
+        self.number = number
+    }
 }
 
 /// The parts of a group that a job was posted after.
@@ -56,5 +59,8 @@ public struct RelatedJobs: Sendable, Equatable {
     /// The worker that holds the job whose parents these are, and may therefore read them.
     package var owner: String?
 
-    package init(jobs: [Job], cursor: String?) { (self.jobs, self.cursor) = (jobs, cursor) }
+    package init(jobs: [Job], cursor: String?) {
+        self.jobs = jobs
+        self.cursor = cursor
+    }
 }

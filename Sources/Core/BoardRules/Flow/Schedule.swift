@@ -39,7 +39,7 @@ public struct Schedule: Sendable, Equatable {
     /// When it runs.
     public var timing: Timing
     /// The job to post. Its id is ignored; it can't have a delay, dependencies or a key that ends at a fixed time.
-    public var job: NewJob
+    public var job: NewJob { didSet { job = job.withoutExplicitSame } }
     /// What a run does while an earlier one has not ended.
     public var overlap: Overlap
     /// What happens to late runs.
@@ -53,7 +53,7 @@ public struct Schedule: Sendable, Equatable {
     ) {
         self.name = name
         self.timing = timing
-        self.job = job
+        self.job = job.withoutExplicitSame
         self.overlap = overlap
         self.catchUp = catchUp
         jitterMilliseconds = jitter.clampedMilliseconds
@@ -74,7 +74,8 @@ public struct Schedule: Sendable, Equatable {
     /// The same without what differs each time that a program sets it.
     package var normalized: Schedule {
         var schedule = self
-        (schedule.job.id, schedule.job.traceparent) = (JobID(high: 0, low: 0), nil)
+        schedule.job.id = JobID(high: 0, low: 0)
+        schedule.job.traceparent = nil
         return schedule
     }
 

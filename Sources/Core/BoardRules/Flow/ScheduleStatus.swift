@@ -28,7 +28,9 @@ public struct ScheduleStatus: Sendable, Equatable {
     package var isPlanned = false
 
     package init(_ schedule: Schedule, revision: UInt64, due: JobTimestamp) {
-        (self.schedule, self.revision, self.due) = (schedule, revision, due)
+        self.schedule = schedule
+        self.revision = revision
+        self.due = due
     }
 
     /// The time of the next run; nil while the schedule is paused.
@@ -57,7 +59,11 @@ public struct ScheduleOutcome: Sendable, Equatable {
     /// When it has ended.
     public let time: JobTimestamp
 
-    package init(_ kind: Kind, of job: JobID, at time: JobTimestamp) { (self.kind, self.job, self.time) = (kind, job, time) }
+    package init(_ kind: Kind, of job: JobID, at time: JobTimestamp) {
+        self.kind = kind
+        self.job = job
+        self.time = time
+    }
 }
 
 /// A page of a board's schedules.
@@ -67,7 +73,10 @@ public struct SchedulesPage: Sendable, Equatable {
     /// Where the next page starts; nil at the end.
     public let cursor: String?
 
-    package init(schedules: [ScheduleStatus], cursor: String?) { (self.schedules, self.cursor) = (schedules, cursor) }
+    package init(schedules: [ScheduleStatus], cursor: String?) {
+        self.schedules = schedules
+        self.cursor = cursor
+    }
 }
 
 /// The next times of a timing.
@@ -80,6 +89,8 @@ public struct ScheduleTimes: Sendable, Equatable {
     public let warning: String?
 
     package init(times: [JobTimestamp], offsets: [Int], warning: String?) {
-        (self.times, self.offsets, self.warning) = (times, offsets, warning)
+        self.times = times
+        self.offsets = offsets
+        self.warning = warning
     }
 }

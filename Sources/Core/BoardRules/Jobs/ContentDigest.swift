@@ -13,9 +13,11 @@ package struct ContentDigest: Hashable, Sendable {
 
     package init(of bytes: UnsafeRawBufferPointer) {
         // Two hashes that begin in different states, so that a collision of one is none of the other.
-        var (first, second) = (Mixer(), Mixer())
+        var first = Mixer()
+        var second = Mixer()
         second.combine(1 as UInt64)
         Mixer.combine(bytes, into: &first, and: &second)
-        (high, low) = (first.value, second.value)
+        high = first.value
+        low = second.value
     }
 }

@@ -67,7 +67,8 @@ package struct EventPage: Sendable, RandomAccessCollection {
             whole = UInt16(unusual.count)
             unusual.append(event)
         }
-        let (job, bytes) = (event.job, event.byteCount)
+        let job = event.job
+        let bytes = event.byteCount
         let board = Self.number(of: event.board, in: &texts, &recent.board)
         let name = event.name.map { Self.number(of: $0, in: &texts, &recent.name) } ?? Self.absent
         let owner = event.owner.map { Self.number(of: $0, in: &texts, &recent.owner) } ?? Self.absent

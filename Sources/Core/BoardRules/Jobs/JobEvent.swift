@@ -7,7 +7,9 @@ public struct JobEvent: Sendable, Equatable {
         let bulk: UInt64?
 
         private init(_ failure: String?, _ flow: BoardFlow?, _ bulk: UInt64?) {
-            (self.failure, self.flow, self.bulk) = (failure, flow, bulk)
+            self.failure = failure
+            self.flow = flow
+            self.bulk = bulk
         }
 
         /// Nil if all of them are empty. A failable initializer would allocate first.
@@ -66,7 +68,7 @@ public struct JobEvent: Sendable, Equatable {
         }
     }
 
-    /// It has a failure, a flow or a bulk operation.
+    /// The event has a failure, a flow or a bulk operation.
     var isUnusual: Bool { rare != nil }
 
     package init(
@@ -81,9 +83,12 @@ public struct JobEvent: Sendable, Equatable {
         self.board = board
         self.name = name
         self.owner = owner
-        (storedJob, hasJob) = (job ?? JobID(high: 0, low: 0), job != nil)
-        (storedFence, hasFence) = (fence ?? 0, fence != nil)
-        (storedPrevious, hasPrevious) = (previous ?? 0, previous != nil)
+        storedJob = job ?? JobID(high: 0, low: 0)
+        hasJob = job != nil
+        storedFence = fence ?? 0
+        hasFence = fence != nil
+        storedPrevious = previous ?? 0
+        hasPrevious = previous != nil
     }
 }
 

@@ -43,7 +43,8 @@ public struct JobExplanation: Sendable, Equatable {
         let kinds = reasons.map(\.kind)
         if kinds.contains(.claimed) { return .claimed }
         if kinds.contains(.complete) || kinds.contains(.trashed) { return .ended }
-        return kinds.allSatisfy { [.noClaimWaits, .pinnedResults, .descendantFailing].contains($0) } ? .ready : .waiting
+        let harmless: [WaitReason.Kind] = [.noClaimWaits, .pinnedResults, .descendantFailing, .descendantUnclaimed]
+        return kinds.allSatisfy(harmless.contains) ? .ready : .waiting
     }
 }
 
@@ -108,9 +109,9 @@ public struct WaitReason: Sendable, Equatable {
     public var waitsFor: [JobID] = []
     /// For `sleep`, `signal` and `children`: when the job was suspended.
     public var since: JobTimestamp?
-    /// For `descendant_failing`: the board of the job in `waitsFor`.
+    /// For a descendant: the board of the job in `waitsFor`. For `cycle`: another board that it passes through, if any.
     public var board: String?
-    /// For `descendant_failing`: that job's name. For `step_backoff`: the step's.
+    /// For a descendant: its name. For `step_backoff`: the step's.
     public var name: String?
 
     /// Creates a reason.
@@ -153,6 +154,14 @@ extension WaitReason.Kind {
     /// A job that this one waits for, directly or not, has failed since its last new step. `text` is the failure, `until` its
     /// next try, and `jobs` the number of such jobs that were found.
     public static let descendantFailing = Self(rawValue: "descendant_failing")
+    /// A job that this one waits for is ready on `board`, but no worker waits for it there, or its claims are paused.
+    public static let descendantUnclaimed = Self(rawValue: "descendant_unclaimed")
+    /// The job has requests or posted signals in its inbox; `name` is that of the first.
+    public static let unreadSignals = Self(rawValue: "unread_signals")
+    /// The job has taken requests and not answered them; `name` is the step of the first.
+    public static let unansweredRequests = Self(rawValue: "unanswered_requests")
+    /// The job in `waitsFor` has taken over the posted signals that this one had not read.
+    public static let successor = Self(rawValue: "successor")
     /// The jobs in `waitsFor` wait for each other, and this one is among them or waits for them.
     public static let cycle = Self(rawValue: "cycle")
     /// The job waits for a cancelled run to report its end, but no longer than `until`.

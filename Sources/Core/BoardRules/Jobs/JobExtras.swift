@@ -39,12 +39,14 @@ package final class JobExtras: Sendable, Equatable {
         package static var followsDependency: Marks { Marks(rawValue: 1) }
         /// Its delay is no backoff, so it keeps its `turn`.
         package static var keepsTurn: Marks { Marks(rawValue: 2) }
-        /// It is in the trash, and no longer keeps its parents in memory.
+        /// The job is in the trash, and no longer keeps its parents in memory.
         package static var hasLostPins: Marks { Marks(rawValue: 4) }
-        /// It is complete, and would be forgotten if no dependant needed it.
+        /// The job is complete, and would be forgotten if no dependant needed it.
         package static var isPinned: Marks { Marks(rawValue: 8) }
         /// It would be ready, but a worker that can't see its steps has skipped it.
         package static var isSetAside: Marks { Marks(rawValue: 16) }
+        /// It was cancelled in the trash, and keeps its last failure. Needs format 7.
+        package static var isCancelled: Marks { Marks(rawValue: 32) }
         /// Its claim is its last: unless that consumes it, it goes to the trash. Needs format 6.
         package static var isLastClaim: Marks { Marks(rawValue: 128) }
     }
@@ -54,7 +56,10 @@ package final class JobExtras: Sendable, Equatable {
         /// The posting position of that job, since its id can be reused after a purge; 0 in a post.
         package let position: UInt64
 
-        package init(id: JobID, position: UInt64 = 0) { (self.id, self.position) = (id, position) }
+        package init(id: JobID, position: UInt64 = 0) {
+            self.id = id
+            self.position = position
+        }
     }
 
     package let values: Values

@@ -10,12 +10,13 @@
 
 /// What a post does if another job holds its key.
 @nonexhaustive public enum KeyConflict: UInt8, Sendable, CaseIterable {
-    /// It posts nothing, and is answered with the other job.
+    /// It posts nothing, and is answered with the other job, whatever its name.
     case same = 0
     /// It is refused with `duplicate`.
     case refuse = 1
     /// It gives the other job its details, priority, delay and expiry, and clears its failures and progress. The job keeps its
-    /// id, its name and its place in the posting order. Refused with `duplicate` unless the job is unclaimed.
+    /// id, its name and its place in the posting order. Refused with `duplicate` unless the job is unclaimed and has
+    /// the same name.
     case replace = 2
     /// It makes the other job wait as long as the new one would have; refused like `replace`. So a series of posts makes one
     /// job, which can be claimed when there was no post for a while.

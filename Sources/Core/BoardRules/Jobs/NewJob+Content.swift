@@ -8,7 +8,7 @@ extension NewJob {
         return content(afterDetails: mixer)
     }
 
-    /// The same for many jobs, which is faster if their details are large.
+    /// The content hashes of many jobs at once, which is faster if their details are large.
     package static func contents(of jobs: [NewJob], on board: String) -> [UInt64] {
         var mixers = jobs.indices.map { jobs[$0].contentBeforeDetails(on: board) }
         Mixer.combine(into: &mixers) { jobs[$0].details }

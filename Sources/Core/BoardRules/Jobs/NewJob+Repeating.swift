@@ -7,9 +7,12 @@ extension NewJob {
         key = values.key
         keyUntil = job.keyUntil ?? .ended
         notBefore = values.notBefore
-        (leaseMilliseconds, failureLimit, lostClaimLimit) = (values.leaseMilliseconds, values.maxFailures, values.maxLostClaims)
+        leaseMilliseconds = values.leaseMilliseconds
+        failureLimit = values.maxFailures
+        lostClaimLimit = values.maxLostClaims
         isMaxFailuresDefault = values.isMaxFailuresDefault
-        (tags, traceparent) = (values.tags, values.traceparent)
+        tags = values.tags
+        traceparent = values.traceparent
         group = job.group
         after = job.after
         afterGroup = job.afterGroup

@@ -1,9 +1,9 @@
 /// A job to be posted.
 public struct NewJob: Sendable, Equatable {
     /// The job's identity. Posting a job with the same identity and content again has no effect.
-    public var id: JobID { didSet { origin = .init(isGenerated: false) } }
+    public var id: JobID { didSet { origin = .init(kind: .chosen) } }
     /// Where the id is from. It is not part of the job, and not sent.
-    private var origin = IDOrigin(isGenerated: false)
+    private var origin = IDOrigin(kind: .chosen)
     /// The job's name, 1 to 255 bytes.
     public var name: String
     /// JSON text of at most 1 MiB; empty for none.
@@ -20,7 +20,7 @@ public struct NewJob: Sendable, Equatable {
     /// `id`: nil for a random one.
     package init(id: JobID? = nil, name: String, details: [UInt8] = [], priority: JobPriority = .normal) {
         self.id = id ?? .random()
-        origin = IDOrigin(isGenerated: id == nil)
+        origin = IDOrigin(kind: id == nil ? .generated : .chosen)
         self.name = name
         self.details = details
         self.priority = priority
@@ -44,10 +44,21 @@ extension NewJob {
         get { options?.values.keyUntil ?? .ended }
         set { changeOptions { $0.keyUntil = newValue } }
     }
-    /// What this post does if another job holds the key.
+    /// What this post does if another job holds the key. Unless you set it, a holder with this job's name is returned, and one
+    /// with another name is refused with `duplicate`.
     public var onConflict: KeyConflict {
         get { options?.values.onConflict ?? .same }
-        set { changeOptions { $0.onConflict = newValue } }
+        set { chosenConflict = newValue }
+    }
+    /// Nil unless the poster has set `onConflict`.
+    package var chosenConflict: KeyConflict? {
+        get { onConflict != .same || options?.values.isSameExplicit == true ? onConflict : nil }
+        set {
+            changeOptions { values in
+                values.onConflict = newValue ?? .same
+                values.isSameExplicit = newValue == .same
+            }
+        }
     }
     /// The job can't be claimed before this time.
     public var notBefore: JobTimestamp? {
@@ -92,6 +103,10 @@ extension NewJob {
         get { options?.values.extras }
         set { changeOptions { $0.extras = newValue } }
     }
+    package var earlierRun: EarlierRun? {
+        get { options?.values.earlierRun }
+        set { changeOptions { $0.earlierRun = newValue } }
+    }
 
     private mutating func changeOptions(_ change: (inout PostOptions.Values) -> Void) {
         var values = options?.values ?? PostOptions.Values()
@@ -102,25 +117,41 @@ extension NewJob {
 
 extension NewJob {
     /// Whether the id was not chosen by the poster.
-    package var hasGeneratedID: Bool { origin.isGenerated }
+    package var hasGeneratedID: Bool { origin.kind == .generated }
+
+    /// Whether a user chose the id, so that a job which has left memory may have it.
+    package var hasChosenID: Bool { origin.kind == .chosen }
+
+    /// Says that a program has made up the id for this post. Unlike a generated one, it stays when the request is repeated.
+    package mutating func markIDAsMadeUp() { if hasChosenID { origin.kind = .madeUp } }
 
     /// Gives the job another id that its poster did not choose.
     package mutating func generate(_ id: JobID) {
         self.id = id
-        origin = IDOrigin(isGenerated: true)
+        origin = IDOrigin(kind: .generated)
     }
 
     /// The job without what differs each time that the same request is made: a random id, and the trace context.
     package var normalized: NewJob {
         var job = self
         job.traceparent = nil
-        if origin.isGenerated { job.id = JobID(high: 0, low: 0) }
+        if hasGeneratedID { job.id = JobID(high: 0, low: 0) }
+        return job
+    }
+
+    /// The job as format 6 can say it, where `same` is the default.
+    package var withoutExplicitSame: NewJob {
+        guard chosenConflict == .same else { return self }
+        var job = self
+        job.chosenConflict = nil
         return job
     }
 
     /// Jobs with the same id are equal, wherever it is from.
     private struct IDOrigin: Sendable, Equatable {
-        var isGenerated: Bool
+        enum Kind { case generated, madeUp, chosen }
+
+        var kind: Kind
 
         static func == (_: IDOrigin, _: IDOrigin) -> Bool { true }
     }
@@ -152,7 +183,12 @@ extension NewJob {
     /// The job is trashed after this many failures, at least 1; nil for no limit.
     public var maxFailures: Int? {
         get { failureLimit.map(Int.init) }
-        set { changeOptions { ($0.failureLimit, $0.isFailureLimitDefault) = (newValue.map { UInt32(clamping: $0) }, false) } }
+        set {
+            changeOptions {
+                $0.failureLimit = newValue.map { UInt32(clamping: $0) }
+                $0.isFailureLimitDefault = false
+            }
+        }
     }
 
     /// Says that `maxFailures` is a library's default, so it counts from the job's last new step.

@@ -5,6 +5,8 @@ package final class PostOptions: Sendable, Equatable {
         package var key: String?
         package var keyUntil = KeyEnd.ended
         package var onConflict = KeyConflict.same
+        /// The poster has chosen `same`. As a mere default, it refuses a holder with another name.
+        package var isSameExplicit = false
         package var notBefore: JobTimestamp?
         package var tags: [String] = []
         package var traceparent: String?
@@ -16,8 +18,12 @@ package final class PostOptions: Sendable, Equatable {
         package var lostClaimLimit: UInt32?
         package var isFailureLimitDefault = false
         package var extras: JobExtras?
+        package var earlierRun: EarlierRun?
 
         package init() {}
+
+        /// Without a key, `same` says nothing.
+        package var namesConflict: Bool { onConflict != .same || isSameExplicit && key != nil }
     }
 
     package let values: Values

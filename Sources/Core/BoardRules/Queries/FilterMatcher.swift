@@ -7,9 +7,14 @@ package struct FilterMatcher: Sendable {
     /// How many records each job or event counts for. Texts that are not ASCII can be slow to compare, since spellings that
     /// Unicode calls equivalent are equal.
     private let weight: Int
+    private let seesAllWaits: Bool
+    /// How many conditions go through the steps that a job waits for.
+    private let waitSearches: Int
 
-    /// `now`: the time up to which a job's age counts.
-    package init(_ filter: JobFilter, now: JobTimestamp) {
+    /// `now`: the time up to which a job's age counts. `seesAllWaits`: false for a logged command before format 7.
+    package init(_ filter: JobFilter, now: JobTimestamp, seesAllWaits: Bool = true) {
+        self.seesAllWaits = seesAllWaits
+        waitSearches = seesAllWaits ? filter.terms.count { $0.field == .waitsFor && $0.value != "*" } : 0
         terms = filter.terms.filter { $0.field != .failure }
         texts = filter.terms.filter { $0.field == .failure }.compactMap { $0.value.map { TextSearch($0) } }
         self.now = now
@@ -33,7 +38,7 @@ package struct FilterMatcher: Sendable {
         case .owner(let owner): job.owner == owner
         case .tag(let tag): job.tags.contains(tag)
         case .priority(let priorities): priorities.contains(job.priority)
-        case .failures(let least): UInt64(job.failureCount) >= least
+        case .failures(let least): UInt64(job.failures + job.stepFailures) >= least
         case .claims(let least): UInt64(job.claimCount) >= least
         case .age(let least): job.createdOn.adding(milliseconds: Int64(clamping: least)) <= now
         case .running(let least): job.claimedOn.map { $0.adding(milliseconds: Int64(clamping: least)) <= now } ?? false
@@ -44,13 +49,18 @@ package struct FilterMatcher: Sendable {
         case .key(let key): job.key == key
         case .group(let group): job.group?.hasSameBytes(as: group) ?? false
         case .schedule(let schedule): job.schedule == schedule
-        case .waitsFor(let name): job.workflow?.values.waits(for: name) ?? false
+        case .waitsFor(let name): job.workflow?.values.waits(for: name, among: seesAllWaits ? .max : 64) ?? false
         }
     }
 
     /// How many records a job or event with this failure counts for: to search a long text takes as long as to examine many.
     package func records(toSearch failure: String?) -> Int {
         texts.isEmpty ? weight : weight + texts.count * (failure?.utf8.count ?? 0) / 256
+    }
+
+    package func records(toExamine job: Job) -> Int {
+        let waits: Int = waitSearches == 0 ? 0 : waitSearches * (job.workflow?.values.suspension?.awaited.count ?? 0)
+        return records(toSearch: job.lastFailure) + waits / 16
     }
 
     // MARK: Events

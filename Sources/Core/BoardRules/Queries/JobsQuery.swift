@@ -1,5 +1,8 @@
 /// Selects the jobs of a listing and the page to return.
 public struct JobsQuery: Sendable, Equatable {
+    /// In place of a board, for `isStored`: all boards, including removed ones. Needs format 7 and an archive.
+    package static let allBoards: String = "*"
+
     /// The board to list.
     public var board: String
     /// Only jobs that meet this filter. If it names no state: the jobs on the board, unclaimed and claimed.
@@ -14,6 +17,10 @@ public struct JobsQuery: Sendable, Equatable {
     public var isStored = false
     /// Only jobs whose id starts with these 32 bits.
     package var shortID: UInt32?
+    /// The caller needs no details, results, checkpoints or hooks. Nodes of 0.6.0 send them all the same.
+    package var isBrief = false
+
+    package var isOfAllBoards: Bool { isStored && board == Self.allBoards }
 
     /// Creates a query for the jobs of one board that meet a filter.
     public init(board: String, filter: JobFilter, limit: Int = 100, cursor: Cursor? = nil) {

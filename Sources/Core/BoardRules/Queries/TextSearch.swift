@@ -22,7 +22,8 @@ struct TextSearch: Sendable {
 
     func isFound(in text: UnsafeBufferPointer<UInt8>) -> Bool {
         guard !wanted.isEmpty else { return true }
-        var (length, offset) = (0, 0)
+        var length = 0
+        var offset = 0
         while offset < text.count {
             if length == 0 { offset = possibleStart(from: offset, in: UnsafeRawBufferPointer(text)) }
             let end = min(offset + 8, text.count)
@@ -37,7 +38,8 @@ struct TextSearch: Sendable {
 
     /// Skips eight places at a time, as long as none has both the first and the last wanted byte where they belong.
     private func possibleStart(from start: Int, in text: UnsafeRawBufferPointer) -> Int {
-        let (ones, cases): (UInt64, UInt64) = (0x0101_0101_0101_0101, 0x2020_2020_2020_2020)
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        let cases: UInt64 = 0x2020_2020_2020_2020
         let span = wanted.count - 1
         let firsts: UInt64 = UInt64(wanted[0]) &* ones
         let lasts: UInt64 = UInt64(wanted[span]) &* ones

@@ -19,7 +19,10 @@ package enum JSONSyntax {
         package let what: String
         package let offset: Int
 
-        package init(_ what: String, at offset: Int) { (self.what, self.offset) = (what, offset) }
+        package init(_ what: String, at offset: Int) {
+            self.what = what
+            self.offset = offset
+        }
     }
 
     /// Nil if the text is valid. `deepest`: how deep it may nest.
@@ -39,7 +42,8 @@ package enum JSONSyntax {
             return scanner.hasSpaceBetweenTokens()
         }
         guard hasSpace, isValid(text) else { return text }
-        var (isInString, isEscaped) = (false, false)
+        var isInString = false
+        var isEscaped = false
         return text.filter { byte in
             if byte == UInt8(ascii: "\""), !isEscaped { isInString.toggle() }
             isEscaped = byte == UInt8(ascii: "\\") && !isEscaped
@@ -233,25 +237,10 @@ private struct JSONScanner {
                 break
             }
             next += 8
-            if next - slot == 32 { next = skipLongRun(from: next, of: start) }
+            guard next - slot == 32 else { continue }
+            next = JSONWalk.skipBlocks(of: 32, from: next, in: bytes) { Int8(bitPattern: $0) < 0x20 }
         }
         slot = next
-    }
-
-    /// The same in steps of 32 bytes, up to the first step with such a byte.
-    private func skipLongRun(from first: Int, of start: UnsafeRawPointer) -> Int {
-        var next = first
-        while next <= bytes.count &- 32 {
-            var special: UInt8 = 0
-            // Without branches, so that the compiler makes vector instructions of it.
-            for offset in 0..<32 {
-                let byte = start.load(fromByteOffset: next &+ offset, as: Int8.self)
-                special |= (byte < 0x20 ? 1 : 0) | (byte == 0x22 ? 1 : 0) | (byte == 0x5c ? 1 : 0)
-            }
-            guard special == 0 else { break }
-            next &+= 32
-        }
-        return next
     }
 
     private mutating func escape() -> Bool {
@@ -280,12 +269,20 @@ private struct JSONScanner {
         var second: ClosedRange<UInt8> = 0x80...0xbf
         switch bytes[slot] {
         case 0xc2...0xdf: length = 2
-        case 0xe0: (length, second) = (3, 0xa0...0xbf)
-        case 0xed: (length, second) = (3, 0x80...0x9f)
+        case 0xe0:
+            length = 3
+            second = 0xa0...0xbf
+        case 0xed:
+            length = 3
+            second = 0x80...0x9f
         case 0xe1...0xef: length = 3
-        case 0xf0: (length, second) = (4, 0x90...0xbf)
+        case 0xf0:
+            length = 4
+            second = 0x90...0xbf
         case 0xf1...0xf3: length = 4
-        case 0xf4: (length, second) = (4, 0x80...0x8f)
+        case 0xf4:
+            length = 4
+            second = 0x80...0x8f
         default: return false
         }
         guard bytes.count - slot >= length, second.contains(bytes[slot + 1]) else { return false }

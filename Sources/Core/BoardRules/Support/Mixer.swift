@@ -91,9 +91,14 @@ package struct Mixer: Sendable {
     static func combine(_ bytes: UnsafeRawBufferPointer, into first: inout Mixer, and second: inout Mixer) {
         first.combine(UInt64(bytes.count))
         second.combine(UInt64(bytes.count))
-        var (one, other) = (first.state, second.state)
-        forEachWord(of: bytes) { (one, other) = (fold($0, into: one), fold($0, into: other)) }
-        (first.state, second.state) = (one, other)
+        var one = first.state
+        var other = second.state
+        forEachWord(of: bytes) {
+            one = fold($0, into: one)
+            other = fold($0, into: other)
+        }
+        first.state = one
+        second.state = other
     }
 
     /// The same for a text of its own in each of the mixers, three at a time.

@@ -13,12 +13,16 @@ extension Spelling {
     /// Reads `5s`, `1.5 min`, `1h30m`, `PT5M` or `1:30:00`; a plain number means seconds. Refuses what would be rounded to zero.
     package static func milliseconds(_ text: some StringProtocol) -> UInt64? {
         guard let terms = terms(of: trimmed(text)), !terms.isEmpty else { return nil }
-        var (sum, smallest, isZero) = (UInt64(0), UInt64.max, true)
+        var sum = UInt64(0)
+        var smallest = UInt64.max
+        var isZero = true
         for (number, name) in terms {
             guard let unit = units.first(where: { $0.names.contains(name) })?.milliseconds, unit < smallest,
                 let part = product(number, unit), part <= .max - sum
             else { return nil }
-            (sum, smallest, isZero) = (sum + part, unit, isZero && Double(number) == 0)
+            sum = sum + part
+            smallest = unit
+            isZero = isZero && Double(number) == 0
         }
         return sum > 0 || isZero ? sum : nil
     }
@@ -29,10 +33,14 @@ extension Spelling {
             return clock.dropFirst().allSatisfy { Double($0) ?? 60 < 60 } ? Array(zip(clock, ["h", "m", "s"])) : nil
         }
         let isISO = text.first == "P" || text.first == "p"
-        var (rest, hasTime) = (text.dropFirst(isISO ? 1 : 0), false)
+        var rest = text.dropFirst(isISO ? 1 : 0)
+        var hasTime = false
         var terms: [(number: Substring, unit: String)] = []
         while !rest.isEmpty {
-            if isISO, !hasTime, rest.first == "T" || rest.first == "t" { (rest, hasTime) = (rest.dropFirst(), true) }
+            if isISO, !hasTime, rest.first == "T" || rest.first == "t" {
+                rest = rest.dropFirst()
+                hasTime = true
+            }
             let number = rest.prefix { isDigit($0) || $0 == "." }
             rest = rest.dropFirst(number.count).drop(while: \.isWhitespace)
             let unit = rest.prefix(while: \.isLetter).prefix(isISO ? 1 : .max)

@@ -21,6 +21,12 @@ package enum StateCost {
     static let workflow = 320
     /// A step or a signal without its texts.
     package static let step = 96
+    /// An entry of a job's output without its texts.
+    package static let outputEntry = 32
+    /// What is kept about a job's output beside its entries.
+    package static let output = 384
+    /// A request to a job without its texts, with its entries in the indexes.
+    package static let request = 320
     /// The count of a group's parts, without its name.
     package static let batch = 256
     /// What is kept of a purged job.

@@ -1,6 +1,7 @@
 /// A checkpoint in the form in which workers of 0.3.0 keep their steps: `{"$steps": {NAME: RESULT}, "$checkpoint": VALUE}`.
 package struct CheckpointEnvelope {
-    private static let (stepsKey, valueKey) = (Array("$steps".utf8), Array("$checkpoint".utf8))
+    private static let stepsKey = Array("$steps".utf8)
+    private static let valueKey = Array("$checkpoint".utf8)
 
     private var steps: [JSONMember] = []
     /// The task's own value, and whatever else a library keeps there.
@@ -11,7 +12,8 @@ package struct CheckpointEnvelope {
         guard let checkpoint else { return }
         let members = JSONMember.all(in: checkpoint) ?? []
         if let found = members.last(where: { $0.name == Self.stepsKey }).flatMap({ JSONMember.all(in: $0.value) }) {
-            (steps, others) = (found, members.filter { $0.name != Self.stepsKey })
+            steps = found
+            others = members.filter { $0.name != Self.stepsKey }
         } else {
             others = [JSONMember(name: Self.valueKey, value: checkpoint)]
         }

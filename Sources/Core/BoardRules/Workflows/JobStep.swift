@@ -40,6 +40,8 @@ public struct JobStep: Sendable, Equatable {
 
     package indirect enum Subject: Sendable, Equatable {
         case signal(String)
+        /// A wait that has taken a signal which is not plain.
+        case received(String, SignalOrigin)
         case child(JobLink)
         /// The name of the step whose attempt has failed.
         case attempt(String)
@@ -59,7 +61,8 @@ public struct JobStep: Sendable, Equatable {
     /// When it was recorded.
     public package(set) var startedOn: JobTimestamp
     /// Negative for none. Optionals would make each step a quarter larger.
-    private var (storedEnd, storedUntil) = (-1 as Int64, -1 as Int64)
+    private var storedEnd = -1 as Int64
+    private var storedUntil = -1 as Int64
     package var subject: Subject?
     /// What the worker has given to recognise the step by; 0 for nothing.
     public package(set) var digest: UInt64 = 0
@@ -97,7 +100,9 @@ public struct JobStep: Sendable, Equatable {
     }
 
     package init(_ name: String, _ kind: Kind, startedOn: JobTimestamp) {
-        (self.name, self.kind, self.startedOn) = (name, kind, startedOn)
+        self.name = name
+        self.kind = kind
+        self.startedOn = startedOn
     }
 
     /// When it was settled.
@@ -113,7 +118,19 @@ public struct JobStep: Sendable, Equatable {
     }
 
     /// The name of the signal that it waits for.
-    public var signal: String? { if case .signal(let name) = subject { name } else { nil } }
+    public var signal: String? {
+        switch subject {
+        case .signal(let name), .received(let name, _): name
+        default: nil
+        }
+    }
+    /// The id of the request that it has taken; nil for a signal that wants no answer.
+    public var request: String? { origin.request }
+    /// How the signal that it has taken came.
+    package var origin: SignalOrigin {
+        get { if case .received(_, let origin) = subject { origin } else { SignalOrigin() } }
+        set { subject = signal.map { newValue.isPlain ? .signal($0) : .received($0, newValue) } ?? subject }
+    }
     /// The job that it has called.
     public var child: JobLink? { if case .child(let link) = subject { link } else { nil } }
     /// For the sleep between two attempts of a step: that step's name. `value` is the error of the attempt.
@@ -122,6 +139,7 @@ public struct JobStep: Sendable, Equatable {
     /// What it counts towards the 3 MiB of a job's steps and signals.
     public var byteCount: Int {
         StateCost.step + name.utf8.count + value.count + ((signal ?? child?.board ?? attemptOf)?.utf8.count ?? 0)
+            + (request?.utf8.count ?? 0)
     }
 
     /// Whether a checkpoint's `$steps` can show it.
@@ -137,6 +155,10 @@ public struct JobStep: Sendable, Equatable {
         return name.utf8.elementsEqual("$retry".utf8) || prefixes.contains { name.utf8.starts(with: $0.utf8) }
     }
 
+    /// The signal of `jobboard accept`, and the beginning of the name of the step that it adds.
+    package static let acceptedPrefix = "$retry#accepted"
+    /// Begins the names of the marks that say how much a job has emitted outside steps.
+    package static let emittedPrefix = "$retry#parts:#emitted:"
     /// Begins the names of the steps that `version` records.
     package static let versionPrefix = "$version:"
 
@@ -146,7 +168,9 @@ public struct JobStep: Sendable, Equatable {
     }
 
     package mutating func settle(as state: State, value: [UInt8] = [], at now: JobTimestamp) {
-        (self.state, self.value, endedOn) = (state, value, now)
+        self.state = state
+        self.value = value
+        endedOn = now
     }
 }
 
@@ -159,7 +183,11 @@ public struct JobLink: Sendable, Equatable {
     /// Its posting position, since an id can be reused after a purge.
     package let position: UInt64
 
-    package init(board: String, id: JobID, position: UInt64) { (self.board, self.id, self.position) = (board, id, position) }
+    package init(board: String, id: JobID, position: UInt64) {
+        self.board = board
+        self.id = id
+        self.position = position
+    }
 }
 
 /// A signal in a job's inbox, which no wait has taken yet.
@@ -170,11 +198,20 @@ public struct JobSignal: Sendable, Equatable {
     public let value: [UInt8]
     /// When it arrived.
     public package(set) var sentOn: JobTimestamp
+    package var origin = SignalOrigin()
+    /// The post that it came with. A signal that has come back from a step relies on its job's `lastPost`.
+    package var post: NewJob?
 
     package init(_ name: String, value: [UInt8], sentOn: JobTimestamp) {
-        (self.name, self.value, self.sentOn) = (name, value, sentOn)
+        self.name = name
+        self.value = value
+        self.sentOn = sentOn
     }
 
     /// What it counts towards the 3 MiB of a job's steps and signals.
-    public var byteCount: Int { StateCost.step + name.utf8.count + value.count }
+    public var byteCount: Int {
+        StateCost.step + name.utf8.count + value.count + (request?.utf8.count ?? 0) + (post?.templateBytes ?? 0)
+    }
+    /// The id of the request; nil for a signal that wants no answer.
+    public var request: String? { origin.request }
 }

@@ -19,7 +19,7 @@ package final class JobWorkflow: Sendable, Equatable {
         /// Only a worker that knows races, versions and continuing may get the job.
         package var needsRaces = false
         /// The job's failures and lost claims up to its last new step.
-        package var overcome = Setbacks()
+        package var countsAtLastStep = FailureCounts()
         package var cancelledRun: CancelledRun?
         /// In an `on_trash` job whose parent was restored: the steps that it is to undo.
         package var undone: [JobStep]?
@@ -27,6 +27,13 @@ package final class JobWorkflow: Sendable, Equatable {
         package var lostSignals: UInt32 = 0
         /// Needs format 6.
         package var errorRecording = ErrorRecording.off
+        // The rest needs format 7.
+        /// The failed attempts of its steps since it was last restored or has continued.
+        package var stepFailures: UInt32 = 0
+        /// The number of signals that the job was started for.
+        package var startingSignals: UInt32 = 0
+        /// The post of the last signal that a wait has taken, in case the run never reads that.
+        package var lastPost: NewJob?
 
         package init() {}
 
@@ -37,14 +44,14 @@ package final class JobWorkflow: Sendable, Equatable {
 
         /// What counts towards `BoardLimits.steps` and `BoardLimits.stepBytes`.
         package var entryCount: Int { steps.count + inbox.count }
-        package var entryBytes: Int { inbox.reduce(steps.bytes) { $0 + $1.byteCount } }
+        package var entryBytes: Int { steps.bytes + (lastPost?.templateBytes ?? 0) + inboxBytes }
+        package var inboxBytes: Int { inbox.reduce(0) { $0 + $1.byteCount } }
         package var undoneBytes: Int { undone?.reduce(0) { $0 + $1.byteCount } ?? 0 }
 
-        /// Looks only at the first steps of a suspension, since a page of a list examines thousands of jobs.
-        func waits(for name: String) -> Bool {
+        func waits(for name: String, among first: Int = .max) -> Bool {
             guard let suspension else { return false }
             return name == "*"
-                || suspension.awaited.prefix(64).contains { offset in
+                || suspension.awaited.prefix(first).contains { offset in
                     let step = steps[offset]
                     return step.name.hasSameBytes(as: name) || (step.signal ?? step.attemptOf)?.hasSameBytes(as: name) == true
                 }
@@ -111,9 +118,13 @@ public struct JobSuspension: Sendable, Equatable {
         self.init(since: since, step: steps[first], count: awaited.count, needsAll: needsAll)
         self.awaited = awaited
         // Its encoding has no place for these.
-        (step.digest, step.race) = (0, 0)
+        step.digest = 0
+        step.race = 0
         step.runMilliseconds = 0
-        if step.attemptOf != nil { (step.subject, step.value) = (nil, []) }
+        if step.attemptOf != nil {
+            step.subject = nil
+            step.value = []
+        }
     }
 
     fileprivate var cost: Int { step.byteCount + 8 * awaited.count }
@@ -131,7 +142,9 @@ package struct JobCaller: Sendable, Equatable {
     package let lead: UInt8
 
     package init(_ link: JobLink, isDetached: Bool, lead: UInt8) {
-        (self.link, self.isDetached, self.lead) = (link, isDetached, lead)
+        self.link = link
+        self.isDetached = isDetached
+        self.lead = lead
     }
 }
 
@@ -170,7 +183,9 @@ extension Job {
     /// The job that is posted when this one is trashed.
     public var onTrash: NewJob? { workflow?.values.hook }
     /// How many of the job's `failures` came before its last new step. Needs format 5.
-    public var overcomeFailures: Int { Int(workflow?.values.overcome.failures ?? 0) }
+    public var overcomeFailures: Int { Int(workflow?.values.countsAtLastStep.failures ?? 0) }
+    /// How often attempts of its steps have failed. These count towards no limit of the job. Needs format 7.
+    public var stepFailures: Int { Int(workflow?.values.stepFailures ?? 0) }
     /// How many signals were still in the inbox when the job was consumed. Needs format 5.
     public var lostSignals: Int { Int(workflow?.values.lostSignals ?? 0) }
     /// The job that `onTrash` has posted. A restore then needs a `StepReset`.
@@ -187,7 +202,10 @@ extension Job {
         guard workflow != nil else { return self }
         var job = self
         job.changeWorkflow { values in
-            (values.steps, values.inbox, values.undone) = (StepList(), [], nil)
+            values.steps = StepList()
+            values.inbox = []
+            values.lastPost = nil
+            values.undone = nil
             values.suspension?.awaited = []
         }
         return job

@@ -4,10 +4,13 @@
 package struct StepList: Sendable, Equatable, RandomAccessCollection {
     private final class Page: Sendable, Equatable {
         let steps: [JobStep]
-        /// Of the names, so that a search touches no step but the right one.
+        /// The hashes of the steps' names, so that a search touches no step but the right one.
         let hashes: [UInt32]
 
-        init(_ steps: [JobStep], hashes: [UInt32]) { (self.steps, self.hashes) = (steps, hashes) }
+        init(_ steps: [JobStep], hashes: [UInt32]) {
+            self.steps = steps
+            self.hashes = hashes
+        }
 
         static func == (left: Page, right: Page) -> Bool { left === right || left.steps == right.steps }
     }
@@ -47,7 +50,10 @@ package struct StepList: Sendable, Equatable, RandomAccessCollection {
             tally(self[offset], at: offset, -1)
             tally(newValue, at: offset, 1)
             let (page, index) = offset.quotientAndRemainder(dividingBy: Self.pageLength)
-            guard page < pages.count else { return tail[index] = newValue }
+            guard page < pages.count else {
+                tail[index] = newValue
+                return
+            }
             var steps = pages[page].steps
             steps[index] = newValue
             pages[page] = Page(steps, hashes: pages[page].hashes)
@@ -72,6 +78,9 @@ package struct StepList: Sendable, Equatable, RandomAccessCollection {
         }
         return nil
     }
+
+    /// The offset of the oldest pending wait for a signal.
+    package func firstWait(for signal: String) -> Int? { open.first { self[$0].signal?.hasSameBytes(as: signal) == true } }
 
     private mutating func tally(_ step: JobStep, at offset: Int, _ sign: Int) {
         bytes += sign * step.byteCount

@@ -12,33 +12,44 @@ package enum WorkflowCommand: Sendable, Equatable {
     case windUp(ClaimCredential, steps: [NewStep], hasEnded: Bool, result: [UInt8]? = nil)
     /// As `Command.extend`, and makes the claim the job's last. Needs format 6.
     case atMostOnce(ClaimCredential, leaseMilliseconds: UInt32? = nil, progress: [UInt8]? = nil, checkpoint: [UInt8]? = nil)
+    /// Like `emit`, it needs format 7.
+    indirect case send(SignalRequest)
+    indirect case emit(EmitRequest)
 
     var facts: CommandFacts {
         var facts = CommandFacts(answer: .changed)
         facts.fixedGrowth = StateCost.rareFields + StateCost.extras + StateCost.workflow
         switch self {
+        case .send(let want): return want.facts
+        case .emit(let want): return want.facts
         case .record(let want):
             facts.board = want.claim.board
             facts.job = want.claim.job
             facts.who = want.claim.who
             facts.newJobs = want.children
-            let ofSteps: [String] = want.steps.flatMap { [$0.name, $0.signal ?? $0.attemptOf ?? ""] }
+            let ofSteps: [String] = want.steps.flatMap { [$0.name, $0.signal ?? $0.attemptOf ?? $0.answer?.request ?? ""] }
             let names = ofSteps + (want.wait?.names ?? []) + [want.childBoard ?? ""]
-            facts.name = (names + want.unhandled + want.handled).max { $0.utf8.count < $1.utf8.count }
+            facts.name = (names + want.unhandled + want.handled + want.unread).max { $0.utf8.count < $1.utf8.count }
             if let reason = want.hold { facts.fixedGrowth += StateCost.parent + reason.utf8.count }
             facts.jsonBytes = want.steps.reduce(0) { $0 + $1.value.count }
+            // The job's last failure repeats the error.
+            if let failure = want.steps.last(where: \.isFailure) { facts.fixedGrowth += failure.value.count + StateCost.step }
             facts.fixedGrowth += names.reduce(StateCost.step * (1 + want.steps.count)) { $0 + 8 + $1.utf8.count }
             let link = StateCost.extras + StateCost.workflow + StateCost.parent + 2 * want.boardOfChildren.utf8.count
             facts.fixedGrowth += facts.newJobs.count * link + (want.childBoard == nil ? 0 : StateCost.board)
         case .signal(let board, let target, let name, let value):
-            (facts.board, facts.name, facts.jsonBytes) = (board, name, value.count)
+            facts.board = board
+            facts.name = name
+            facts.jsonBytes = value.count
             facts.fixedGrowth += StateCost.step + name.utf8.count
             switch target {
             case .job(let id): facts.job = id
             case .key(let key): if key.utf8.count > name.utf8.count { facts.name = key }
             }
         case .restore(let board, let job, let reset, _):
-            (facts.board, facts.job, facts.fixedGrowth) = (board, job, 0)
+            facts.board = board
+            facts.job = job
+            facts.fixedGrowth = 0
             if case .fromStep(let name) = reset { facts.name = name }
         case .continueWith(let claim, let details, let unread, _):
             facts.board = claim.board
@@ -76,9 +87,15 @@ package struct StepRequest: Sendable, Equatable {
     package var handled: [String] = []
     /// Ends the claim without a failure, and holds the job for this reason.
     package var hold: String?
+    /// Before a consume: the waits whose signals the run has not used. Those go back to the inbox, and no step waits for a signal
+    /// any more. Needs format 7.
+    package var unread: [String] = []
 
     package init(_ claim: ClaimCredential, steps: [NewStep], childBoard: String? = nil, wait: StepWait? = nil) {
-        (self.claim, self.steps, self.childBoard, self.wait) = (claim, steps, childBoard == claim.board ? nil : childBoard, wait)
+        self.claim = claim
+        self.steps = steps
+        self.childBoard = childBoard == claim.board ? nil : childBoard
+        self.wait = wait
     }
 
     package var boardOfChildren: String { childBoard ?? claim.board }
@@ -86,6 +103,8 @@ package struct StepRequest: Sendable, Equatable {
     package var hasAttemptFields: Bool {
         hold != nil || !handled.isEmpty || steps.contains { $0.attemptOf != nil || $0.runMilliseconds > 0 }
     }
+
+    package var hasConversation: Bool { !unread.isEmpty || steps.contains { $0.answer != nil } }
 
     /// The request with other JSON values and children.
     package func mapping(values: ([UInt8]) -> [UInt8] = { $0 }, children: (NewJob) -> NewJob) -> Command {
@@ -132,13 +151,19 @@ public struct NewStep: Sendable, Equatable {
     public var digest: UInt64 = 0
     /// How long its function ran; 0 for unknown.
     package var runMilliseconds: UInt32 = 0
+    /// Needs format 7.
+    package var answer: StepAnswer?
 
     /// Creates a step.
-    public init(_ name: String, _ action: Action) { (self.name, self.action) = (name, action) }
+    public init(_ name: String, _ action: Action) {
+        self.name = name
+        self.action = action
+    }
 
     package var child: NewJob? { if case .child(let job, _) = action { job } else { nil } }
     package var signal: String? { if case .signal(let name, _) = action { name } else { nil } }
     package var attemptOf: String? { if case .attempt(let name, _, _) = action { name } else { nil } }
+    package var isFailure: Bool { if case .error = action { true } else { attemptOf != nil } }
 
     package var value: [UInt8] {
         switch action {
@@ -176,7 +201,10 @@ public struct StepWait: Sendable, Equatable {
     public var needsAll: Bool
 
     /// Creates a wait.
-    public init(_ names: [String], needsAll: Bool = true) { (self.names, self.needsAll) = (names, needsAll) }
+    public init(_ names: [String], needsAll: Bool = true) {
+        self.names = names
+        self.needsAll = needsAll
+    }
 }
 
 /// The job that a signal is for.

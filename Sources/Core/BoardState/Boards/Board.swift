@@ -1,13 +1,15 @@
 /// A board's name and counters, and the index of its ready jobs by name.
 struct Board: Sendable {
     struct FlowCounts: Sendable, Equatable {
-        var (groups, schedules) = (0, 0)
+        var groups = 0
+        var schedules = 0
         /// Ready jobs that their groups hold back.
         var limited = 0
         /// Unclaimed jobs that wait for other jobs.
         var dependent = 0
         /// Unclaimed jobs that wait for their steps, and those that wait for a worker that can see them.
-        var (suspended, setAside) = (0, 0)
+        var suspended = 0
+        var setAside = 0
         /// Jobs that workers couldn't go on with.
         var held = 0
     }
@@ -18,7 +20,7 @@ struct Board: Sendable {
         var all = 0
         /// The `baseCost` of those that a step has posted. It leaves out steps, which would otherwise keep children out.
         var children = 0
-        /// The same of all others, by which follow-ups are judged.
+        /// The `baseCost` of the jobs that no step has posted. Follow-ups are judged by it.
         var others = 0
         /// The part of `all` that belongs to jobs with a rank.
         var ranked = 0
@@ -28,7 +30,8 @@ struct Board: Sendable {
         /// `sign`: 1 for a job that is added, -1 for one that is removed.
         @inline(__always)
         mutating func count(_ slot: Slot, of slots: borrowing JobSlots, _ sign: Int) {
-            let (baseCost, rareCost) = (slots.baseCost(of: slot), slots[slot].rareCost)
+            let baseCost = slots.baseCost(of: slot)
+            let rareCost = slots[slot].rareCost
             if slots[slot].hasLargeDetails { large += sign * slots.detailsBytes(of: slot) }
             all += sign * (baseCost + rareCost)
             if slots[slot].rank > 0 { ranked += sign * (baseCost + rareCost) }
@@ -63,7 +66,8 @@ struct Board: Sendable {
     /// Nil for most boards.
     var policy: BoardPolicy?
     /// Its complete jobs: those within its own or the shared limits, and those that only their dependants keep.
-    var (completed, pinned) = (CompletedMemory(), CompletedMemory())
+    var completed = CompletedMemory()
+    var pinned = CompletedMemory()
     /// The board has a turn in `DeferredQueue`.
     var hasDeferredWork = false
     var cleanup = Cleanup()

@@ -31,7 +31,7 @@ struct BoardDirectory: Sendable {
         return indexes[name]
     }
 
-    /// The same, and remembers the board for the next look-up.
+    /// Looks up a board, and remembers it for the next look-up.
     mutating func use(_ name: String) -> BoardIndex? {
         if isLast(name) { return last.index }
         guard let index = indexes[name] else { return nil }

@@ -4,7 +4,10 @@ struct BoardKey: Hashable, Sendable {
     private let hashed: HashedText
     let board: BoardIndex
 
-    init(board: BoardIndex, hashed: HashedText) { (self.board, self.hashed) = (board, hashed) }
+    init(board: BoardIndex, hashed: HashedText) {
+        self.board = board
+        self.hashed = hashed
+    }
 
     init(board: BoardIndex, key: String) { self.init(board: board, hashed: HashedText(key)) }
 

@@ -36,15 +36,18 @@ extension BoardMachine {
         var summary = BoardsPage.Board(name: boards[index].name)
         summary.stopped = boards[index].policy?.stopped ?? []
         summary.pausedNames = UInt64(boards[index].policy?.values.pauses.count { $0.name != nil } ?? 0)
-        let (counts, ready) = (boards[index].counts, summary.stopped.contains(.claims) ? 0 : boards[index].ready)
+        let counts = boards[index].counts
+        let ready = summary.stopped.contains(.claims) ? 0 : boards[index].ready
         summary.unclaimed = UInt64(counts.unclaimed)
         summary.ready = UInt64(ready + (summary.stopped.contains(.claims) ? 0 : boards[index].flow.setAside))
         summary.claimed = UInt64(counts.claimed)
         summary.complete = UInt64(counts.complete)
         summary.trashed = UInt64(counts.trashed)
         let flow = boards[index].flow
-        (summary.flow.groups, summary.flow.schedules) = (UInt64(flow.groups), UInt64(flow.schedules))
-        (summary.flow.limited, summary.flow.dependent) = (UInt64(min(flow.limited, ready)), UInt64(flow.dependent))
+        summary.flow.groups = UInt64(flow.groups)
+        summary.flow.schedules = UInt64(flow.schedules)
+        summary.flow.limited = UInt64(min(flow.limited, ready))
+        summary.flow.dependent = UInt64(flow.dependent)
         summary.flow.suspended = UInt64(flow.suspended)
         summary.flow.held = UInt64(flow.held)
         guard ready > 0 else { return summary }
@@ -73,7 +76,8 @@ extension BoardMachine {
 extension [(name: String, index: BoardIndex)] {
     /// Where a name belongs in an array that is sorted by name.
     fileprivate func position(of name: String) -> Int {
-        var (low, high) = (0, count)
+        var low = 0
+        var high = count
         while low < high {
             let middle = (low + high) / 2
             if self[middle].name < name { low = middle + 1 } else { high = middle }

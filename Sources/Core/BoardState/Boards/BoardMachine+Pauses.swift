@@ -38,9 +38,11 @@ extension BoardMachine {
         let board = boardForPost(want.board)
         let old = pause(of: board, named: want.name)
         if let old { disarm(old, of: board) }
-        var (until, reason) = (end(of: want), want.reason)
+        var until = end(of: want)
+        var reason = want.reason
         if format.has(.longestPause), let old, let end = until, old.until.map({ end < $0 }) ?? true {
-            (until, reason) = (old.until, old.reason ?? reason)
+            until = old.until
+            reason = old.reason ?? reason
         }
         emit(.paused, ofBoard: board, name: want.name, flow: want.flow, reason: want.reason, into: &events)
         let new = BoardPause(

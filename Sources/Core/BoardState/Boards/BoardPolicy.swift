@@ -80,7 +80,7 @@ extension BoardLimits {
     /// The limits of all boards without a memory of their own together.
     var sharedRetention: CompletedLimits { CompletedLimits(jobs: completedJobs, bytes: completedBytes) }
 
-    /// Those of a board with a memory of its own.
+    /// The limits of a board that has a memory of its own.
     func memory(of settings: BoardSettings) -> CompletedLimits {
         let jobs = Int(settings.completeJobs ?? UInt32(clamping: completedJobs))
         // A few jobs are remembered whatever their size.

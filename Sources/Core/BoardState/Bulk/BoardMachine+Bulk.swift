@@ -54,7 +54,9 @@ extension BoardMachine {
         }
         let first = events.count
         var changed = 0
-        for slot in search.slots where carryOut(operation.request, slot, into: &events) { changed += 1 }
+        rememberingRuns { machine in
+            for slot in search.slots where machine.carryOut(operation.request, slot, into: &events) { changed += 1 }
+        }
         operation.advance(search, changed: changed, at: now)
         endStep(of: operation, from: first, in: &events)
     }
@@ -74,6 +76,7 @@ extension BoardMachine {
                 leavePlace(slot)
                 takePlace(slot, from: nil)
                 emit(.changed, slot, into: &events)
+                endBackoffsOfSteps(of: slot, into: &events)
                 return true
             }
             // A job that this step restored before it may have taken the key.

@@ -9,30 +9,33 @@ extension BoardMachine {
         review: (Job, Slot, JobboardError?) -> Int = { _, _, _ in 0 }
     ) -> BulkSearch {
         var walks = orders(of: want, on: board).map { JobWalk($0, after: position, wanted: true) }
-        let matcher = FilterMatcher(want.filter, now: time)
+        let matcher = FilterMatcher(want.filter, now: time, seesAllWaits: format.has(.allWaits))
         let states = want.states
         var search = BulkSearch(cursor: position)
         var left = limits.pageScan
-        while left > 0, search.slots.count < most {
+        var judge = BulkJudge(want, in: self)
+        while left > 0, judge.stepsRead < 4 * limits.steps + limits.pageScan, search.slots.count < most {
             var next = 0
             for index in walks.indices where walks[index].position < walks[next].position { next = index }
             guard !walks.isEmpty, walks[next].position <= last, let found = walks[next].take() else { break }
             search.cursor = found.position
             search.examined += 1
             let job = job(in: found.slot)
-            left -= matcher.records(toSearch: job.lastFailure)
+            left -= matcher.records(toExamine: job)
             guard states.contains(job.state), matcher.takes(job), concerns(want.action, found.slot) else { continue }
-            let refusal = self.refusal(of: found.slot, by: want)
+            let refusal = judge.refusal(of: found.slot)
             if refusal == nil { search.slots.append(found.slot) } else { search.skipped += 1 }
             left -= review(job, found.slot, refusal)
         }
+        search.stepsRead = judge.stepsRead
         search.isComplete = walks.allSatisfy { $0.position > last }
         return search
     }
 
     /// Where the jobs are that the request can be about.
     private func orders(of want: BulkRequest, on board: BoardIndex) -> [JobOrder] {
-        let (priorities, states) = (want.filter.priorities, want.states)
+        let priorities = want.filter.priorities
+        let states = want.states
         var orders: [JobOrder] = []
         for priority in JobPriority.allCases where priorities.isEmpty || priorities.contains(priority) {
             let lane = lane(board, priority)
@@ -51,13 +54,13 @@ extension BoardMachine {
     /// A retry is not about jobs that are ready, or that wait although they never failed.
     private func concerns(_ action: BulkAction, _ slot: Slot) -> Bool {
         guard action == .retry, slots[slot].state == .unclaimed else { return true }
+        guard pendingAttempts(of: slot).isEmpty else { return true }
         return !slots[slot].isReady && !slots[slot].isSuspended && !slots[slot].has(.isSetAside) && !slots[slot].lacksDetails
             && (slots[slot].failureCount > 0 || slots[slot].lostClaimCount > 0)
     }
 
-    /// Why an operation skips a job: the refusal of the command that does the same to this job alone.
+    /// The refusal of the command that does the same to this job alone.
     func refusal(of slot: Slot, by want: BulkRequest) -> JobboardError? {
-        if want.reset != nil, let caller = replacingCaller(of: slot, in: want) { return .leftToCaller(slots[slot].id, caller) }
         do throws(JobboardError) {
             _ = try plan(checked: singleCommand(for: slot, of: want), in: 0)
             return nil
@@ -66,18 +69,9 @@ extension BoardMachine {
         }
     }
 
-    /// The job's caller, if the request drops its steps. It then calls for the same work again.
-    private func replacingCaller(of slot: Slot, in want: BulkRequest) -> JobID? {
-        guard want.reset != .keepSteps, let link = slots[slot].workflow?.values.caller?.link, link.board == want.board,
-            let caller = self.slot(of: link), slots[caller].state == .trashed,
-            FilterMatcher(want.filter, now: now).takes(job(in: caller))
-        else { return nil }
-        let isRestored = (try? plan(checked: singleCommand(for: caller, of: want), in: 0)) != nil
-        return isRestored || replacingCaller(of: caller, in: want) != nil ? link.id : nil
-    }
-
     private func singleCommand(for slot: Slot, of want: BulkRequest) -> Command {
-        let (board, id) = (want.board, slots[slot].id)
+        let board = want.board
+        let id = slots[slot].id
         switch want.action {
         case .restore, .retry:
             guard slots[slot].state == .trashed else { return .set(board: board, job: id, JobChanges()) }

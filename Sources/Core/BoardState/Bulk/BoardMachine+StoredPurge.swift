@@ -49,7 +49,8 @@ extension BoardMachine {
     }
 
     mutating func apply(_ step: StoredPurgeStep, to operation: BulkOperation, into events: inout [JobEvent]) {
-        var (operation, search) = (operation, BulkSearch(cursor: operation.cursor))
+        var operation = operation
+        var search = BulkSearch(cursor: operation.cursor)
         let first = events.count
         var changed = 0
         for stored in step.jobs where stored.job.position <= operation.last {

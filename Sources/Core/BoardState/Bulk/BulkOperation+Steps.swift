@@ -25,5 +25,8 @@ extension BulkOperation {
         if search.isComplete || request.maxJobs.map({ changed >= Int(clamping: $0) }) ?? false { end(.done, at: time) }
     }
 
-    mutating func end(_ state: State, at time: JobTimestamp) { (self.state, endedOn) = (state, time) }
+    mutating func end(_ state: State, at time: JobTimestamp) {
+        self.state = state
+        endedOn = time
+    }
 }

@@ -50,8 +50,13 @@ extension BulkOperation {
         if kept.count < request.filter.terms.count { request.filter = JobFilter(kept + [.name("(erased)")]) }
         request.reason = nil
         var erased = BulkOperation(id: id, request, startedOn: startedOn, expected: expected)
-        (erased.state, erased.endedOn, erased.resumesOn) = (state, endedOn, resumesOn)
-        (erased.examined, erased.changed, erased.skipped, erased.cursor) = (examined, changed, skipped, cursor)
+        erased.state = state
+        erased.endedOn = endedOn
+        erased.resumesOn = resumesOn
+        erased.examined = examined
+        erased.changed = changed
+        erased.skipped = skipped
+        erased.cursor = cursor
         return erased
     }
 }

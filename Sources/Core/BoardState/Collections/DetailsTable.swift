@@ -7,7 +7,8 @@ import DequeModule
 struct DetailsTable: Sendable {
     private struct Page: Sendable {
         private struct Place: Sendable {
-            var (start, count) = (0 as UInt16, 0 as UInt16)
+            var start = 0 as UInt16
+            var count = 0 as UInt16
 
             var range: Range<Int> { Int(start)..<Int(start) + Int(count) }
         }
@@ -72,7 +73,9 @@ struct DetailsTable: Sendable {
                     loose[index] = []
                 }
             }
-            (packed, places, used) = (bytes, moved, bytes.count)
+            packed = bytes
+            places = moved
+            used = bytes.count
             // A key path to `isEmpty` would be interpreted for each element.
             if loose.allSatisfy({ $0.isEmpty }) { loose = [] }
         }

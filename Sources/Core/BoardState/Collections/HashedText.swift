@@ -9,7 +9,10 @@ struct HashedText: Hashable, Sendable {
     init(_ text: String) { self.init(text, hash: UInt32(truncatingIfNeeded: text.hashValue)) }
 
     /// `hash`: that of an earlier value with the same text.
-    init(_ text: String, hash: UInt32) { (self.text, self.hash) = (text, hash) }
+    init(_ text: String, hash: UInt32) {
+        self.text = text
+        self.hash = hash
+    }
 
     static func == (left: HashedText, right: HashedText) -> Bool { left.hash == right.hash && left.text == right.text }
 

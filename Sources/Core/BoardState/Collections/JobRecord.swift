@@ -27,7 +27,8 @@ struct JobRecord: Sendable {
     let id: JobID
     var rare: RareFields?
     /// Of the current claim, or of the one that consumed the job: its fence, and its session or the end of its lease.
-    private var (storedFence, storedEnd) = (0 as UInt64, 0 as UInt64)
+    private var storedFence = 0 as UInt64
+    private var storedEnd = 0 as UInt64
     let position: UInt64
     let createdOn: JobTimestamp
     var lastModified: JobTimestamp
@@ -36,7 +37,8 @@ struct JobRecord: Sendable {
     /// The position of the job's last event, from which its history is followed; 0 before the first one.
     var lastEvent: UInt64 = 0
     /// Numbers in the `SharedTexts`; negative for none.
-    var (nameNumber, ownerNumber) = (-1 as Int32, -1 as Int32)
+    var nameNumber = -1 as Int32
+    var ownerNumber = -1 as Int32
     private(set) var claimCount: UInt32 = 0
     var failureCount: UInt32 = 0
     let board: BoardIndex
@@ -46,12 +48,14 @@ struct JobRecord: Sendable {
 
     /// A job that is posted now.
     init(_ new: NewJob, rare: RareFields?, content: UInt64, board: BoardIndex, position: UInt64, at now: JobTimestamp) {
-        (id, priority) = (new.id, new.priority)
+        id = new.id
+        priority = new.priority
         self.rare = rare
         self.content = content
         self.board = board
         self.position = position
-        (createdOn, lastModified) = (now, now)
+        createdOn = now
+        lastModified = now
     }
 
     /// A job from a snapshot. Precondition: it has both an owner and a fence, or neither.
@@ -60,9 +64,15 @@ struct JobRecord: Sendable {
         priority = job.priority
         rare = job.rare
         storedFence = job.fence ?? 0
-        (position, createdOn, lastModified) = (job.position, job.createdOn, job.lastModified)
-        (self.content, self.board, self.lastEvent) = (content, board, lastEvent)
-        (state, claimCount, failureCount) = (job.state, job.claimCount, job.failureCount)
+        position = job.position
+        createdOn = job.createdOn
+        lastModified = job.lastModified
+        self.content = content
+        self.board = board
+        self.lastEvent = lastEvent
+        state = job.state
+        claimCount = job.claimCount
+        failureCount = job.failureCount
         if let end = job.claimEnd { setClaimEnd(end) }
         ownerSeesRaces = job.ownerSeesRaces
         ownerKnowsAttempts = job.ownerKnowsAttempts
@@ -82,7 +92,8 @@ struct JobRecord: Sendable {
             state: state, lastModified: lastModified, owner: owner, fence: fence, claims: claimCount, failures: failureCount,
             rare: rare)
         job.hasClaimStart = hasClaimStart
-        (job.claimEnd, job.ownerSeesRaces) = (claimEnd, ownerSeesRaces)
+        job.claimEnd = claimEnd
+        job.ownerSeesRaces = ownerSeesRaces
         job.ownerKnowsAttempts = ownerKnowsAttempts
         if hasLargeDetails { job.referencedBytes = details.withUnsafeBytes { DetailsReference(bytes: $0).length } }
         return job
@@ -173,8 +184,12 @@ struct JobRecord: Sendable {
 
     private mutating func setClaimEnd(_ end: ClaimEnd) {
         switch end {
-        case .lease(let moment): (storedEnd, marks[.isOwnedBySession]) = (UInt64(bitPattern: moment.milliseconds), false)
-        case .session(let number): (storedEnd, marks[.isOwnedBySession]) = (number, true)
+        case .lease(let moment):
+            storedEnd = UInt64(bitPattern: moment.milliseconds)
+            marks[.isOwnedBySession] = false
+        case .session(let number):
+            storedEnd = number
+            marks[.isOwnedBySession] = true
         }
     }
 
@@ -206,11 +221,11 @@ extension JobRecord {
     var lastFailure: String? { rare?.values.lastFailure }
     var lostClaimCount: UInt32 { rare?.values.lostClaims ?? 0 }
     /// The failures and lost claims that count towards their limits and backoffs. Default limits count from the last new step.
-    var counted: Setbacks {
-        var all = Setbacks(failures: failureCount, lostClaims: lostClaimCount)
-        guard let rare = rare?.values, let overcome = workflow?.values.overcome else { return all }
-        if rare.isMaxFailuresDefault { all.failures -= overcome.failures }
-        if rare.maxLostClaims == nil { all.lostClaims -= overcome.lostClaims }
+    var counted: FailureCounts {
+        var all = FailureCounts(failures: failureCount, lostClaims: lostClaimCount)
+        guard let rare = rare?.values, let countsAtLastStep = workflow?.values.countsAtLastStep else { return all }
+        if rare.isMaxFailuresDefault { all.failures -= countsAtLastStep.failures }
+        if rare.maxLostClaims == nil { all.lostClaims -= countsAtLastStep.lostClaims }
         return all
     }
     var maxLostClaims: Int? { rare?.values.maxLostClaims.map(Int.init) }
@@ -220,8 +235,8 @@ extension JobRecord {
     func has(_ mark: JobExtras.Marks) -> Bool { extras?.values.marks.contains(mark) ?? false }
     /// Whether the job waits for other jobs. It then has no timer for its delay.
     var isDependent: Bool { extras?.values.isWaiting ?? false }
-    /// The same, or it waits for its steps, for a worker that can see them, or for its details.
-    var isHeldBack: Bool { lacksDetails || extras != nil && (isDependent || isSuspended || has(.isSetAside)) }
+    /// Whether the job waits for other jobs, for its steps, for a worker that can see those steps, or for its details.
+    var isBlocked: Bool { lacksDetails || extras != nil && (isDependent || isSuspended || has(.isSetAside)) }
     /// The position at which the job lines up.
     var turn: UInt64 { extras?.values.turn ?? position }
     /// A job is ready since it was posted, given back or freed of its dependencies, or since its delay ended.

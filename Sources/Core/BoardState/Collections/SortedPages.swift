@@ -9,7 +9,10 @@ package struct SortedPages<Element: Comparable & Sendable>: Sendable {
         @usableFromInline var page: Int
         @usableFromInline var index: Int
 
-        @inlinable init(page: Int, index: Int) { (self.page, self.index) = (page, index) }
+        @inlinable init(page: Int, index: Int) {
+            self.page = page
+            self.index = index
+        }
 
         @inlinable package mutating func moveOn() { index += 1 }
     }
@@ -70,7 +73,8 @@ package struct SortedPages<Element: Comparable & Sendable>: Sendable {
             return true
         }
         let location = location(after: element)
-        let (page, index) = (location.page, location.index - 1)
+        let page = location.page
+        let index = location.index - 1
         guard index >= (page == 0 ? Int(taken) : 0), pages[page][index] == element else { return false }
         length -= 1
         pages[page].remove(at: index)
@@ -105,13 +109,15 @@ package struct SortedPages<Element: Comparable & Sendable>: Sendable {
     @inlinable package func location(after element: Element) -> Location {
         guard !isEmpty else { return Location(page: 0, index: 0) }
         // The last page that starts at or before the element, otherwise the first one.
-        var (low, high) = (0, pages.count)
+        var low = 0
+        var high = pages.count
         while high - low > 1 {
             let middle = (low + high) / 2
             if element < pages[middle][0] { high = middle } else { low = middle }
         }
         let page = low
-        (low, high) = (page == 0 ? Int(taken) : 0, pages[page].count)
+        low = page == 0 ? Int(taken) : 0
+        high = pages[page].count
         while low < high {
             let middle = (low + high) / 2
             if element < pages[page][middle] { high = middle } else { low = middle + 1 }

@@ -72,10 +72,12 @@ package struct SplitDictionary<Key: Hashable & Sendable, Value: Sendable>: Senda
         let entries = parts[source]
         parts.append([:])
         let target = parts.count - 1
-        var (kept, moved): ([Key: Value], [Key: Value]) = ([:], [:])
+        var kept: [Key: Value] = [:]
+        var moved: [Key: Value] = [:]
         for (key, value) in entries {
             if part(of: key) == target { moved[key] = value } else { kept[key] = value }
         }
-        (parts[source], parts[target]) = (kept, moved)
+        parts[source] = kept
+        parts[target] = moved
     }
 }

@@ -25,7 +25,7 @@ extension BoardMachine {
 
     /// Takes as many steps as the block's limit allows.
     mutating func continueDeferredWork(into events: inout [JobEvent]) {
-        cascades.continueWork(in: &self, into: &events)
+        rememberingRuns { $0.cascades.continueWork(in: &$0, into: &events) }
     }
 
     /// The newest source goes first, so that a job with a million dependants does not hold up later ones.

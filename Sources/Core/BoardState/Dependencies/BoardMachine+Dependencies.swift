@@ -45,7 +45,8 @@ extension BoardMachine {
     mutating func unlink(_ slot: Slot, from source: DependencySource) {
         dependencies.remove(edge(from: source, to: slot))
         if source.isGroup, slots[slot].isExposed { countExposed(slot, -1) }
-        let (board, awaited) = (slots[slot].board, slots[slot].extras?.values.afterGroup)
+        let board = slots[slot].board
+        let awaited = slots[slot].extras?.values.afterGroup
         changeExtras(of: slot) { values in
             if source.isGroup { values.afterGroup = nil } else { values.after.removeAll { $0.position == source.position } }
             if !values.isWaiting { values.afterFailed = .trash }
@@ -60,7 +61,8 @@ extension BoardMachine {
     // MARK: Visits
 
     func fate(of source: DependencySource, for dependant: Slot) -> Fate {
-        let (board, values) = (slots[dependant].board, slots[dependant].extras?.values)
+        let board = slots[dependant].board
+        let values = slots[dependant].extras?.values
         if source.isGroup {
             let fate = fate(ofGroup: values?.afterGroup ?? "", on: board)
             return fate == .complete && hasLostPart(dependant) ? .failed(isFinal: true) : fate
@@ -106,7 +108,8 @@ extension BoardMachine {
 
     /// Restores a job, and later the dependants that were trashed because of it.
     mutating func revive(_ slot: Slot, into events: inout [JobEvent]) -> Job {
-        let (job, board) = (restore(slot, into: &events), slots[slot].board)
+        let job = restore(slot, into: &events)
+        let board = slots[slot].board
         scheduleVisit(of: .job(slots[slot].position), on: board, .revive)
         if let index = group(of: slot), cascades.isGroupWhole(trashedParts: groups[index].trashed) {
             scheduleVisit(of: .group(groups[index].serial), on: board, .revive)

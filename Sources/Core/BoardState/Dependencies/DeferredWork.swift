@@ -37,7 +37,9 @@ package struct DeferredWork: Sendable, Comparable {
     package init(_ source: DependencySource, _ kind: Kind) { self.init(source, kind, on: Self.anyBoard) }
 
     init(_ source: DependencySource, _ kind: Kind, on board: BoardIndex) {
-        (self.source, self.kind, self.board) = (source, kind, board)
+        self.source = source
+        self.kind = kind
+        self.board = board
     }
 
     private var place: (BoardIndex, UInt8, UInt64) { (board, ~max(kind.rawValue, Kind.revive.rawValue), source.rawValue) }

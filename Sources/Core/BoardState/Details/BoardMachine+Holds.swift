@@ -21,7 +21,8 @@ extension BoardMachine {
     package func holds(forKeys keys: Set<UInt64>, cursor: inout Int?) -> [JobHold] {
         guard let start = cursor else { return [] }
         let end = min(slots.indices.count, start + limits.pageScan)
-        var (holds, next) = ([JobHold](), start)
+        var holds = [JobHold]()
+        var next = start
         while next < end, holds.count < BoardLimits.holds {
             let slot = Slot(next)
             next += 1

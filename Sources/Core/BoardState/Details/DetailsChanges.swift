@@ -4,7 +4,7 @@ package import Primitives
 package struct DetailsChanges: Sendable {
     /// In the order of their keys.
     package var added: [LargeDetails] = []
-    /// Those of jobs that were consumed, or got others.
+    /// The details of jobs that were consumed, or whose details were replaced.
     package var ended: [DetailsReference] = []
     package var purged: [DetailsReference] = []
 

@@ -1,36 +1,19 @@
 /// What a restored caller does with its children in the trash.
 extension Explainer {
-    /// The children that a trashed job would bring back by calling them again, once it is restored with its steps.
-    func childrenToRestore(of slot: Slot) -> [Slot] {
-        let steps = slots[slot].steps
-        guard !steps.arePlain else { return [] }
-        let reopened = machine.stepsToReopen(of: slot)
-        return steps.indices.compactMap { offset -> Slot? in
-            guard reopened.contains(offset) || steps[offset].state == .reopened,
-                let child = steps[offset].child.flatMap({ machine.slot(of: $0) })
-            else { return nil }
-            return slots[child].state == .trashed && machine.mayCallAgain(child, from: slot) ? child : nil
+    /// A warning that names a compensated job that a restore would call again, which holds whatever becomes of the steps.
+    func repeatedWork(of slot: Slot, search: inout FamilySearch) -> [String] {
+        let found = search.first(below: slot, in: machine) {
+            machine.callsToRestore(of: $0).map(\.child)
+        } fits: {
+            slots[$0].hasFiredHook
         }
-    }
-
-    /// A warning that names the nearest compensated job that a restore would call again, which holds whatever becomes of the
-    /// steps. `stepsRead`: the work that this took.
-    func repeatedWork(of slot: Slot) -> (warnings: [String], stepsRead: Int) {
-        guard !slots[slot].steps.arePlain else { return ([], 0) }
-        var queue = [slot][...]
-        var stepsRead = 0
-        while let caller = queue.popFirst(), stepsRead < 2 * machine.limits.steps {
-            stepsRead += slots[caller].steps.count
-            for child in childrenToRestore(of: caller) {
-                if let hook = slots[child].workflow?.values.hookJob {
-                    let relative = caller == slot ? "child" : "descendant"
-                    let text =
-                        "it will repeat the work of its \(relative) \(slots[child].id), which was compensated by job \(hook)"
-                    return ([text], stepsRead)
-                }
-                queue.append(child)
-            }
+        guard let found, let hook = slots[found].workflow?.values.hookJob else { return [] }
+        let isChild = machine.caller(of: found) == slot
+        guard slots[found].board == slots[slot].board else {
+            let relative = isChild ? "its child \(slots[found].id)" : "a descendant"
+            return ["it will repeat the work of \(relative) on another board, which was compensated"]
         }
-        return ([], stepsRead)
+        let relative = isChild ? "child" : "descendant"
+        return ["it will repeat the work of its \(relative) \(slots[found].id), which was compensated by job \(hook)"]
     }
 }

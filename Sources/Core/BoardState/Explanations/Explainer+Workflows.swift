@@ -23,25 +23,62 @@ extension Explainer {
         return reasons
     }
 
-    /// What may keep a workflow from ever ending: descendants that keep failing, and jobs that wait for each other.
-    func obstacles(of slot: Slot) -> [WaitReason] { failingDescendants(of: slot) + (cycle(from: slot).map { [$0] } ?? []) }
+    /// What may keep a workflow from ever ending: descendants that keep failing or get no worker, and jobs that wait for each
+    /// other.
+    func obstacles(of slot: Slot, hasWorker: (Job) -> Bool) -> [WaitReason] {
+        let all = descendants(of: slot)
+        return reasons(failing: all.filter { slots[$0].trouble != nil }) + unclaimed(among: all, of: slot, hasWorker: hasWorker)
+            + (cycle(from: slot).map { [$0] } ?? [])
+    }
 
-    private func failingDescendants(of slot: Slot) -> [WaitReason] {
-        var (queue, seen, failing) = ([slot][...], Set([slot]), [Slot]())
+    /// The jobs that a job waits for, directly or not; the nearest first.
+    private func descendants(of slot: Slot) -> [Slot] {
+        var all = [slot]
+        var seen = Set([slot])
+        var next = 0
         var stepsLeft = 2 * machine.limits.steps
-        while let next = queue.popFirst(), stepsLeft > 0 {
-            stepsLeft -= slots[next].steps.count
-            for child in machine.pendingChildren(of: next) where seen.insert(child).inserted {
-                if slots[child].trouble != nil { failing.append(child) }
-                queue.append(child)
-            }
+        while next < all.count, stepsLeft > 0 {
+            stepsLeft -= slots[all[next]].steps.count
+            all += machine.pendingChildren(of: all[next]).filter { seen.insert($0).inserted }
+            next += 1
         }
-        return failing.prefix(Self.maxFailing).compactMap { child in
+        return Array(all.dropFirst())
+    }
+
+    /// For each board, the first ready descendant that no worker is about to get. Children on the job's own board are left
+    /// out, since its other reasons name them.
+    private func unclaimed(among all: [Slot], of slot: Slot, hasWorker: (Job) -> Bool) -> [WaitReason] {
+        let children = Set(machine.pendingChildren(of: slot))
+        var reasons: [WaitReason] = []
+        for child in all where slots[child].isReady && reasons.count < Self.maxFailing {
+            let index = slots[child].board
+            let board = machine.boardName(of: child)
+            let name = slots.name(of: child)
+            if index == slots[slot].board && children.contains(child) || reasons.contains(where: { $0.board == board }) {
+                continue
+            }
+            let isPaused = !pauses(of: name, on: index).isEmpty
+            guard isPaused || !hasWorker(machine.job(in: child)) else { continue }
+            let why = isPaused ? "its claims are paused" : "no worker is waiting for it"
+            let text = "\(name) \(slots[child].id) on board \(board) is ready, but \(why)"
+            var reason = WaitReason(.descendantUnclaimed, text: text)
+            reason.waitsFor = [slots[child].id]
+            reason.board = board
+            reason.name = name
+            reasons.append(reason)
+        }
+        return reasons
+    }
+
+    private func reasons(failing: [Slot]) -> [WaitReason] {
+        failing.prefix(Self.maxFailing).compactMap { child in
             let job = slots[child]
             guard let own = job.trouble else { return nil }
             var reason = WaitReason(
                 .descendantFailing, until: own.until, failures: own.failures, text: own.text, jobs: failing.count)
-            (reason.waitsFor, reason.board, reason.name) = ([job.id], machine.boardName(of: child), slots.name(of: child))
+            reason.waitsFor = [job.id]
+            reason.board = machine.boardName(of: child)
+            reason.name = slots.name(of: child)
             return reason
         }
     }
@@ -61,7 +98,9 @@ extension Explainer {
 
     /// A chain of jobs that wait for each other in a circle, found by a depth-first search of at most `pageScan` steps.
     private func cycle(from start: Slot) -> WaitReason? {
-        var (path, seen, onPath) = ([(slot: start, rest: blockers(of: start))], Set([start]), Set([start]))
+        var path = [(slot: start, rest: blockers(of: start))]
+        var seen = Set([start])
+        var onPath = Set([start])
         for _ in 0..<machine.limits.pageScan where !path.isEmpty {
             guard let next = path[path.count - 1].rest.popLast() else {
                 onPath.remove(path.removeLast().slot)
@@ -72,6 +111,9 @@ extension Explainer {
                 let chain = (ids + [slots[next].id]).map(\.description).joined(separator: " waits for ")
                 var reason = WaitReason(.cycle, text: "\(chain); cancel one of them")
                 reason.waitsFor = ids
+                // So that it can be hidden from those who may not see that board.
+                let abroad = path.drop { $0.slot != next }.first { slots[$0.slot].board != slots[start].board }
+                reason.board = abroad.map { machine.boardName(of: $0.slot) }
                 return reason
             }
             guard seen.insert(next).inserted else { continue }
@@ -83,16 +125,24 @@ extension Explainer {
 
     // MARK: Warnings
 
-    func restoreWarnings(of slot: Slot) -> [String] {
+    /// Of other boards, warnings name only the jobs that this one's own fields do, since a reader may have no role there.
+    func restoreWarnings(of slot: Slot, search: inout FamilySearch) -> [String] {
+        ownRestoreWarnings(of: slot) + repeatedWork(of: slot, search: &search)
+    }
+
+    private func ownRestoreWarnings(of slot: Slot) -> [String] {
         guard let values = slots[slot].workflow?.values else { return [] }
         var warnings: [String] = []
         if let caller = values.caller.flatMap({ machine.slot(of: $0.link) }), let hook = slots[caller].workflow?.values.hookJob {
-            warnings.append("its caller \(slots[caller].id) was compensated by job \(hook), which won't undo this job's work")
+            let undoer = slots[caller].board == slots[slot].board ? "job \(hook)" : "its on_trash job"
+            warnings.append("its caller \(slots[caller].id) was compensated by \(undoer), which won't undo this job's work")
         }
         if let caller = values.caller, !caller.isDetached, !hasStep(for: slot, caller.link) {
             warnings.append(JobExplanation.replacedWarning)
         }
-        let (steps, reopened, isPassed) = (values.steps, machine.stepsToReopen(of: slot), values.steps.passedErrors)
+        let steps = values.steps
+        let reopened = machine.stepsToReopen(of: slot)
+        let isPassed = values.steps.passedErrors
         if let again = reopened.filter({ steps[$0].kind == .child && steps[$0].hasFailed && isPassed(steps[$0]) }).min() {
             let text = "' calls its child again, although the job has recorded other steps since that child failed"
             if machine.format.has(.sharedChildren), values.errorRecording == .off {
@@ -120,16 +170,18 @@ extension Explainer {
         guard let slot = machine.slot(of: caller), slots[slot].state != .complete else { return false }
         let job = slots[child]
         return machine.calls.caller(thatNeeds: job.position, format: machine.format) != nil
-            || slots[slot].steps.contains { $0.child?.position == job.position }
+            || !machine.format.has(.sharedChildren) && slots[slot].steps.contains { $0.child?.position == job.position }
     }
 
     func purgeWarnings(of slot: Slot) -> [String] {
         var warnings: [String] = []
         if slots[slot].state == .complete,
             let job = machine.calls.caller(thatNeeds: slots[slot].position, format: machine.format)
-                ?? machine.parentIndex.holder(ofPinOn: slots[slot])
+                ?? machine.parentIndex.dependant(thatPins: slots[slot])
         {
-            warnings.append("job \(slots[job].id) on board \(machine.boardName(of: job)) still needs its result")
+            let isKnown = slots[job].board == slots[slot].board || machine.caller(of: slot) == job
+            let who = isKnown ? "job \(slots[job].id) on board \(machine.boardName(of: job))" : "a job on another board"
+            warnings.append("\(who) still needs its result")
         }
         if let hook = machine.unfinishedHookJob(of: slot) {
             warnings.append("its on_trash job \(slots[hook].id) still needs its steps")
@@ -140,9 +192,10 @@ extension Explainer {
 
 extension JobRecord {
     /// What has gone wrong since the job's last new step.
-    fileprivate var recent: Setbacks {
-        let overcome = workflow?.values.overcome ?? Setbacks()
-        return Setbacks(failures: failureCount - overcome.failures, lostClaims: lostClaimCount - overcome.lostClaims)
+    fileprivate var recent: FailureCounts {
+        let countsAtLastStep = workflow?.values.countsAtLastStep ?? FailureCounts()
+        return FailureCounts(
+            failures: failureCount - countsAtLastStep.failures, lostClaims: lostClaimCount - countsAtLastStep.lostClaims)
     }
 
     /// Why it keeps failing; nil if it doesn't.
@@ -154,7 +207,7 @@ extension JobRecord {
         if let values = workflow?.values, let wait = values.suspension {
             return wait.awaited.lazy.compactMap { WaitReason(attempt: values.steps[$0], among: values.steps) }.first
         }
-        guard recent != Setbacks() else { return nil }
+        guard recent != FailureCounts() else { return nil }
         let text = recent.failures > 0 ? lastFailure : "its worker lost the claim"
         return WaitReason(.backoff, until: next, failures: Int(recent.failures) + Int(recent.lostClaims), text: text)
     }

@@ -16,8 +16,8 @@ package struct Explainer {
     }
 
     /// Why a job is not running; nil if there is no such job. The caller, who knows which claims wait, completes it with
-    /// `JobExplanation.add(waitingClaims:)`.
-    package func explain(_ id: JobID, on board: String) -> JobExplanation? {
+    /// `JobExplanation.add(waitingClaims:)`. `hasWorker`: whether a claim waits that would get this descendant.
+    package func explain(_ id: JobID, on board: String, hasWorker: (Job) -> Bool = { _ in true }) -> JobExplanation? {
         guard let index = boards.indexes[board], let slot = slots.find(id, on: index) else { return nil }
         let job = slots[slot]
         var explanation = JobExplanation(reasons: [], lastClaim: boards[index].lastClaim)
@@ -30,7 +30,7 @@ package struct Explainer {
                     .held, until: job.isReady ? nil : job.notBefore, failures: Int(hold.count), text: hold.reason)
                 held.since = hold.since
                 explanation.reasons.append(held)
-            } else if !job.isReady, !job.isHeldBack || job.notBefore ?? machine.now > machine.now {
+            } else if !job.isReady, !job.isBlocked || job.notBefore ?? machine.now > machine.now {
                 explanation.reasons.append(delay(of: slot))
             }
             explanation.reasons += pauses(of: slots.name(of: slot), on: index) + machine.groupReasons(of: slot)
@@ -42,10 +42,12 @@ package struct Explainer {
         case .complete: explanation.reasons = [WaitReason(.complete)]
         case .trashed: explanation.reasons = [WaitReason(.trashed, text: job.lastFailure)]
         }
-        if job.extras != nil, job.isOnBoard { explanation.reasons += obstacles(of: slot) }
+        if job.extras != nil, job.isOnBoard { explanation.reasons += obstacles(of: slot, hasWorker: hasWorker) }
+        explanation.reasons += conversationReasons(of: slot)
         if !job.isOnBoard { explanation.purgeWarnings = purgeWarnings(of: slot) }
         if job.state == .trashed {
-            explanation.restoreWarnings = restoreWarnings(of: slot) + repeatedWork(of: slot).warnings
+            var search = FamilySearch()
+            explanation.restoreWarnings = restoreWarnings(of: slot, search: &search)
         }
         return explanation
     }
@@ -95,7 +97,7 @@ package struct Explainer {
     }
 
     /// The pauses that keep all jobs of a board, or those of one name, from being claimed: at most two.
-    private func pauses(of name: String?, on board: BoardIndex) -> [WaitReason] {
+    func pauses(of name: String?, on board: BoardIndex) -> [WaitReason] {
         let pauses = boards[board].policy?.values.pauses ?? []
         return pauses.filter { $0.flow.contains(.claims) && ($0.name == nil || $0.name == name) }
             .map { WaitReason(.paused, until: $0.until, text: $0.reason) }
@@ -138,7 +140,8 @@ package struct Explainer {
         var left = machine.limits.pageScan
         for priority in JobPriority.allCases where want.includes(priority) {
             let order = machine.lanes[machine.lane(board, priority)].ready
-            var (location, found) = (order.start, nil as Slot?)
+            var location = order.start
+            var found = nil as Slot?
             // The indexes may be incomplete, so an older job with a lower rank is looked for here.
             while found.map({ slots[$0].rank > 0 && !isByRank }) ?? true, left > 0, let ready = order.element(from: &location) {
                 let name = slots.name(of: ready.slot)

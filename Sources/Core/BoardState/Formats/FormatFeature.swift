@@ -88,6 +88,32 @@ package enum FormatFeature {
 
     /// A plan can erase the texts in the events of purged jobs, and the marks of purges have no names.
     case erasedEvents
+    /// A key doesn't merge jobs with different names, unless the post says `same`.
+    case keysOfOneName
+    /// A bulk restore leaves cancelled jobs, and those with an unknown outcome, unless its filter asks for them.
+    case carefulRestores
+    /// The batches of a board are kept when it is removed.
+    case batchesOfRemovedBoards
+    /// A child isn't cancelled while a dependant waits for it, or by a job that has joined it after its poster's end.
+    case wantedChildren
+    /// The search for runs below a job doesn't repeat those of other hooks, and assumes a run if the family is too large.
+    case linearHooks
+    /// A signal can accept a job's steps.
+    case acceptedSteps
+    /// A post finds the job with its id even if that has left memory.
+    case earlierRuns
+    /// A session that owns claims knows its principal.
+    case sessionPrincipals
+    /// A caller gets the first line of its child's failure, however long the text is.
+    case failureHeads
+    /// The filter `waits_for` sees all steps that a job waits for, not only the first 64.
+    case allWaits
+    /// Every node can search its archive for the jobs of all boards.
+    case archiveOfAllBoards
+    /// Jobs have output and take requests, and a signal can come with a post.
+    case conversations
+    /// A step's failed attempt is a failure of its job, whose backoff an operator can end.
+    case stepFailures
 
     /// The first format with the feature. There is no `default`, so that a new feature must name its own.
     package var since: DataFormat {
@@ -104,7 +130,9 @@ package enum FormatFeature {
             .five
         case .movedResults, .fastChecksums, .detailsOnDisk, .attempts, .runningTime, .atMostOnce, .movedChildren:
             .six
-        case .erasedEvents:
+        case .erasedEvents, .keysOfOneName, .carefulRestores, .batchesOfRemovedBoards, .wantedChildren, .linearHooks,
+            .acceptedSteps, .earlierRuns, .sessionPrincipals, .failureHeads, .allWaits, .archiveOfAllBoards, .conversations,
+            .stepFailures:
             .seven
         }
     }

@@ -14,10 +14,13 @@ extension BoardMachine {
     private func status(ofGroup index: GroupIndex) -> GroupStatus {
         let group = groups[index]
         var status = GroupStatus(name: group.name, rule: group.rule?.value)
-        (status.unclaimed, status.claimed) = (group.unclaimed?.count ?? 0, group.claimed?.count ?? 0)
-        (status.ready, status.trashed) = (group.ready, group.trashed)
+        status.unclaimed = group.unclaimed?.count ?? 0
+        status.claimed = group.claimed?.count ?? 0
+        status.ready = group.ready
+        status.trashed = group.trashed
         let reason = limits(of: index).first
-        (status.limitedBy, status.limitedUntil) = (reason?.kind, reason?.until)
+        status.limitedBy = reason?.kind
+        status.limitedUntil = reason?.until
         if reason == nil, group.isFIFO, group.ready > 0, let oldest = group.unclaimed?.first(.normal), !slots[oldest.slot].isReady
         {
             status.limitedBy = .groupOrder

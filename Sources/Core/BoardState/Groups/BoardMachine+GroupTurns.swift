@@ -17,7 +17,8 @@ extension BoardMachine {
 
     /// Brings the indexes up to date after any change of a group, and announces the jobs that can be claimed.
     mutating func offer(_ index: GroupIndex) {
-        let (board, wasOffered) = (groups[index].board, groups[index].offered)
+        let board = groups[index].board
+        let wasOffered = groups[index].offered
         for priority in JobPriority.allCases { groups.setOpen(index, priority, next(in: index, priority, named: nil) != nil) }
         groups.updateOffered(of: index)
         let offered = groups[index].offered
@@ -71,13 +72,15 @@ extension BoardMachine {
     /// at most `pageScan` open groups.
     func groupInTurn(on board: BoardIndex, _ priority: JobPriority, named name: String?) -> GroupTurn? {
         guard let name else { return openGroup(on: board, priority, named: nil) }
-        var (best, left) = (nil as GroupTurn?, limits.pageScan)
+        var best = nil as GroupTurn?
+        var left = limits.pageScan
         _ = groups.firstTurn(on: board, priority, named: name) { listed in
             // Passes only rise, so no later entry can be better.
             if let best, best < listed { return true }
             guard next(in: listed.group, priority, named: name) != nil else { return false }
             let current = groups[listed.group].turn(priority, index: listed.group)
-            (best, left) = (min(best ?? current, current), left - 1)
+            best = min(best ?? current, current)
+            left = left - 1
             return left <= 0
         }
         return best

@@ -26,7 +26,8 @@ extension BoardMachine {
 
     /// Follows a job's change of state. `old` is nil for a new job, `new` for one that is purged.
     mutating func move(_ slot: Slot, inGroup name: String, from old: JobState?, to new: JobState?) {
-        let (board, position) = (slots[slot].board, slots[slot].position)
+        let board = slots[slot].board
+        let position = slots[slot].position
         if old == nil {
             let group = groups.find(name, on: board) ?? add(Group(name: name, board: board, serial: position))
             groups.assign(job: slot, named: slots.name(of: slot), to: group)

@@ -26,13 +26,18 @@ struct Group: Sendable {
     /// Says which of its queues `queue` is; nil for none. Most groups have no other, and so need no lookup in the table.
     var queueKey: GroupQueue.Key?
     var queue = GroupQueue()
-    var (ready, trashed) = (0, 0)
+    var ready = 0
+    var trashed = 0
     /// How many of the ready jobs claims may get now; an upper bound if the group has a rate.
     var offered = 0
     /// The priorities for which the group is in `GroupTable.open`, one bit for each.
     var listed: UInt8 = 0
 
-    init(name: String, board: BoardIndex, serial: UInt64) { (self.name, self.board, self.serial) = (name, board, serial) }
+    init(name: String, board: BoardIndex, serial: UInt64) {
+        self.name = name
+        self.board = board
+        self.serial = serial
+    }
 
     static let vacant = Group(name: "", board: .nowhere, serial: 0)
 

@@ -22,7 +22,7 @@ struct GroupTable: Sendable {
     /// For the boards on which a job was claimed while they had groups.
     private var clocks: [BoardIndex: GroupClock] = [:]
     /// The turn of the group whose job is being changed. Nil between commands.
-    private var heldTurn: GroupTurn?
+    private var keptTurn: GroupTurn?
 
     var count: Int { names.count }
 
@@ -83,7 +83,8 @@ struct GroupTable: Sendable {
 
     /// Follows a job's change of state. `old` is nil for a new job, `new` for one that is purged.
     mutating func move(job slot: Slot, inLineAt position: UInt64, from old: JobState?, to new: JobState?) {
-        let (index, entry) = (index(ofJob: slot), NamedEntry(position: position, slot: slot, priority: .normal))
+        let index = index(ofJob: slot)
+        let entry = NamedEntry(position: position, slot: slot, priority: .normal)
         switch old {
         case .unclaimed: self[index].unclaimed.remove(entry)
         case .claimed: self[index].claimed.remove(entry)
@@ -106,7 +107,8 @@ struct GroupTable: Sendable {
 
     /// Adds a job that has become ready to its queue, or removes one that no longer is.
     mutating func updateQueue(_ key: GroupQueue.Key, _ entry: NamedEntry, isReady: Bool) {
-        var (old, new): (NamedEntry?, NamedEntry?) = (nil, nil)
+        var old: NamedEntry? = nil
+        var new: NamedEntry? = nil
         changeQueue(key) { queue in
             old = queue.jobs?.first(key.priority)
             if isReady { queue.jobs.insert(entry) } else { queue.jobs.remove(entry) }
@@ -148,9 +150,9 @@ struct GroupTable: Sendable {
     mutating func setClock(_ clock: GroupClock, of board: BoardIndex) { clocks[board] = clock }
 
     /// Until `releaseTurn`, the group keeps its turn even if it has no ready job for a moment.
-    mutating func holdTurn(of index: GroupIndex, _ priority: JobPriority) { heldTurn = self[index].turn(priority, index: index) }
+    mutating func keepTurn(of index: GroupIndex, _ priority: JobPriority) { keptTurn = self[index].turn(priority, index: index) }
 
-    mutating func releaseTurn() { heldTurn = nil }
+    mutating func releaseTurn() { keptTurn = nil }
 
     /// Counts the claim of a job of a group, or if `index` is nil, of one without a group.
     mutating func charge(_ index: GroupIndex?, on board: BoardIndex, _ priority: JobPriority) {
@@ -172,8 +174,8 @@ struct GroupTable: Sendable {
             setPass(of: index, priority, to: 0)
         } else if self[index].passes[lane] == 0 {
             let now = clocks[self[index].board]?.now[lane] ?? 0
-            let held = heldTurn.flatMap { $0.group == index && $0.priority == priority ? $0.pass : nil }
-            setPass(of: index, priority, to: held ?? now &+ self[index].stride - 1)
+            let kept = keptTurn.flatMap { $0.group == index && $0.priority == priority ? $0.pass : nil }
+            setPass(of: index, priority, to: kept ?? now &+ self[index].stride - 1)
         }
     }
 

@@ -10,7 +10,8 @@ package struct Fingerprint: Sendable {
     /// What a board counts over all pages, except the jobs that were ever consumed on it.
     private struct Sums: Sendable {
         var counts = StateCounts()
-        var (ready, remembered) = (0, 0)
+        var ready = 0
+        var remembered = 0
 
         mutating func add(_ board: Board) {
             counts.unclaimed += board.counts.unclaimed
@@ -22,11 +23,14 @@ package struct Fingerprint: Sendable {
     }
 
     /// Of all jobs. Added up, since the order of the slots differs between nodes.
-    private var (jobs, jobCount) = (0 as UInt64, 0)
-    /// Of the ids of the complete jobs, in the order of a snapshot.
+    private var jobs = 0 as UInt64
+    private var jobCount = 0
+    /// A hash of the ids of the complete jobs, in the order of a snapshot.
     private var completed = Mixer()
     private var sessions = Mixer()
     private var keys = Mixer()
+    /// Of all output and requests, added up.
+    private var conversations = 0 as UInt64
     /// By index.
     private var boards: [Sums] = []
 
@@ -43,6 +47,11 @@ package struct Fingerprint: Sendable {
         for memory in page.rememberedInOrder { memory.entries.forEach { completed.combine(page.slots[$0.slot].id) } }
         for slot in page.sessions.byLastUse { sessions.combine(page.sessions[slot]) }
         for offset in 0..<page.idempotencyKeys.count { keys.combine(page.idempotencyKeys[offset]) }
+        for part in page.savedConversations {
+            var mixer = Mixer()
+            mixer.combine(part)
+            conversations &+= mixer.value
+        }
         if boards.isEmpty { boards = Array(repeating: Sums(), count: page.boards.count) }
         for (index, board) in page.boards.enumerated() { boards[index].add(board) }
     }
@@ -51,8 +60,10 @@ package struct Fingerprint: Sendable {
     func whole(_ board: Board, at index: Int) -> Board {
         var board = board
         let sums = boards[index]
-        (board.ready, board.remembered) = (sums.ready, sums.remembered)
-        (board.counts.unclaimed, board.counts.claimed) = (sums.counts.unclaimed, sums.counts.claimed)
+        board.ready = sums.ready
+        board.remembered = sums.remembered
+        board.counts.unclaimed = sums.counts.unclaimed
+        board.counts.claimed = sums.counts.claimed
         board.counts.trashed = sums.counts.trashed
         return board
     }
@@ -85,6 +96,7 @@ package struct Fingerprint: Sendable {
         for operation in machine.bulk.all { mixer.combine(operation) }
         for part in machine.savedFlow(of: named.map { BoardIndex($0.offset) }) { mixer.combine(part) }
         if machine.format.has(.formatInFingerprint) { mixer.combine(UInt64(machine.format.rawValue)) }
+        if conversations != 0 { mixer.combine(conversations) }
         return mixer.value
     }
 
@@ -142,6 +154,7 @@ extension Mixer {
         combine(session.who)
         combine(UInt64(session.ttlMilliseconds))
         combine(session.openedOn)
+        if session.principal != 0 { combine(session.principal) }
         combine(UInt64(session.entities.count))
         for entity in session.entities {
             combine(entity.content.kind)

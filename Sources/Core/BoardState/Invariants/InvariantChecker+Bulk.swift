@@ -1,7 +1,9 @@
 extension InvariantChecker {
     /// Checks the bulk operations, which are few.
     func checkBulkOperations() throws(BrokenInvariant) {
-        var (running, bytes, last) = (0, 0, 0 as UInt64)
+        var running = 0
+        var bytes = 0
+        var last = 0 as UInt64
         for operation in machine.bulk.all {
             let id = operation.id
             try require(id > last && id <= machine.lastPosition, "bulk operation \(id) is out of order")
@@ -35,7 +37,7 @@ extension InvariantChecker {
 }
 
 extension BoardLimits {
-    /// Those that run, and those that have ended and are remembered.
+    /// The most bulk operations in a state: the running ones, and the ended ones that are remembered.
     var maxBulkOperations: Int { bulkOperations + endedBulkOperations }
 }
 

@@ -3,7 +3,9 @@ import Primitives
 extension InvariantChecker {
     func checkLargeDetails() throws(BrokenInvariant) {
         try require(machine.format.has(.detailsOnDisk), "a job has a reference to its details before format 6")
-        var (bytes, keys, held) = (0, [UInt64](), 0)
+        var bytes = 0
+        var keys = [UInt64]()
+        var held = 0
         for slot in slots.indices {
             guard let reference = slots.reference(of: slot) else { continue }
             let job = slots[slot]

@@ -4,7 +4,8 @@ extension InvariantChecker {
         var members: [GroupIndex: [Slot]] = [:]
         var counted = Array(repeating: Board.FlowCounts(), count: boards.count)
         var live: [BoardKey: Set<Slot>] = [:]
-        var (edges, exposed) = ([Dependencies.Edge](), [DependencySource]())
+        var edges = [Dependencies.Edge]()
+        var exposed = [DependencySource]()
         for slot in special where slots[slot].state != .complete {
             guard let values = slots[slot].extras?.values else { continue }
             let job = slots[slot]
@@ -23,9 +24,12 @@ extension InvariantChecker {
             edges += machine.sources(of: slot).map { machine.edge(from: $0, to: slot) }
             if job.isExposed { exposed.append(edges[edges.count - 1].source) }
         }
-        var (open, serials, listings) = ([GroupTurn](), Set<UInt64>(), 0)
+        var open = [GroupTurn]()
+        var serials = Set<UInt64>()
+        var listings = 0
         for index in groups.names.all.map(\.index) {
-            let (board, jobs) = (groups[index].board.offset, members.removeValue(forKey: index) ?? [])
+            let board = groups[index].board.offset
+            let jobs = members.removeValue(forKey: index) ?? []
             try require(serials.insert(groups[index].serial).inserted, "two groups were created by one job")
             try require(!isWhole || !machine.isUnused(group: index), "group \(groups[index].name) is unused and was not dropped")
             try checkMembers(of: index, jobs)
@@ -67,7 +71,8 @@ extension InvariantChecker {
     /// Returns the number of queues that are listed by name.
     private func checkQueues(of index: GroupIndex, _ ready: [Slot]) throws(BrokenInvariant) -> Int {
         let name = groups[index].name
-        var (heads, listings) = (Set<Slot>(), 0)
+        var heads = Set<Slot>()
+        var listings = 0
         for (key, jobs) in Dictionary(grouping: ready, by: { machine.queueKey(of: $0, in: index) }) {
             let queue = groups.queue(key)
             guard let head = jobs.map(machine.namedEntry).min(), queue?.jobs?.first(key.priority) == head,

@@ -4,7 +4,8 @@ extension InvariantChecker {
         var sums = PolicyTotals()
         var positions: Set<UInt64> = []
         var pauses: Set<UInt64> = []
-        var (keyed, bytes) = (Array(repeating: 0, count: boards.count), 0)
+        var keyed = Array(repeating: 0, count: boards.count)
+        var bytes = 0
         var isFree = true
         machine.timedKeys.order.forEach { key in
             keyed[key.board.offset] += 1

@@ -2,13 +2,18 @@
 extension InvariantChecker {
     func checkCompleted(_ special: [Slot]) throws(BrokenInvariant) {
         try require(!machine.completed.isOver(machine.limits.sharedRetention), "too many complete jobs are remembered")
-        var (remembered, shared) = (0, CompletedLimits())
+        var remembered = 0
+        var shared = CompletedLimits()
         for index in boards.indices {
-            let (memory, pinned) = (boards[index].completed, boards[index].pinned)
+            let memory = boards[index].completed
+            let pinned = boards[index].pinned
             try check(memory, of: index, isPinned: false)
             try check(pinned, of: index, isPinned: true)
             remembered += memory.count + pinned.count
-            if !memory.isOwn { (shared.jobs, shared.bytes) = (shared.jobs + memory.count, shared.bytes + memory.bytes) }
+            if !memory.isOwn {
+                shared.jobs = shared.jobs + memory.count
+                shared.bytes = shared.bytes + memory.bytes
+            }
         }
         try require(
             shared.jobs == machine.completed.count && shared.bytes == machine.completed.bytes,
@@ -31,7 +36,8 @@ extension InvariantChecker {
     }
 
     private func check(_ memory: CompletedMemory, of board: BoardIndex, isPinned: Bool) throws(BrokenInvariant) {
-        var (bytes, last) = (0, Int64.min)
+        var bytes = 0
+        var last = Int64.min
         let entries = memory.entries.all
         for entry in entries {
             let record = slots[entry.slot]
@@ -49,6 +55,8 @@ extension InvariantChecker {
     func checkParentIndex(_ special: [Slot]) throws(BrokenInvariant) {
         try machine.parentIndex.check(against: special, in: slots)
         for slot in special where slots[slot].extras != nil {
+            let mayBeCancelled = slots[slot].state == .trashed && machine.format.has(.carefulRestores)
+            try require(!slots[slot].has(.isCancelled) || mayBeCancelled, "\(slots[slot].id) is cancelled outside the trash")
             if isWhole, slots[slot].has(.isPinned) { try checkWillBeReleased(slot) }
             guard slots[slot].hasPins, let range = slots[slot].extras?.values.parents?.batch, range.through == nil else {
                 continue

@@ -13,7 +13,10 @@ extension InvariantChecker {
             guard let number = slots[slot].session else { continue }
             expected[number, default: []].append(.init(fence: slots[slot].fence ?? 0, slot: slot))
         }
-        var (count, entities, texts, bytes) = (0, 0, 0, 0)
+        var count = 0
+        var entities = 0
+        var texts = 0
+        var bytes = 0
         var numbers: [UInt64] = []
         owningSessions.numbers.forEach { numbers.append($0) }
         for number in numbers {
@@ -26,7 +29,8 @@ extension InvariantChecker {
             try require(session.claims == claims, "session \(number) owns other claims than its jobs say")
             try require(claims.count <= limits.sessionClaims, "session \(number) owns too many claims")
             try require(session.entities.count <= limits.sessionEntities, "session \(number) has too many entities")
-            (count, entities) = (count + 1, entities + session.entities.count)
+            count = count + 1
+            entities = entities + session.entities.count
             texts += session.entities.reduce(0) { $0 + $1.content.textBytes }
             bytes += session.accountedBytes
         }

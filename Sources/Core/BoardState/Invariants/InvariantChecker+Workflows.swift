@@ -18,6 +18,7 @@ extension InvariantChecker {
             try require(values.isSuspensionSound, "\(job.id) waits for steps that are not pending")
             try require(job.isErrorRecordingSound, "\(job.id) has attempts or a hold that don't fit its state")
         }
+        try require(machine.knownRuns.below == nil, "the runs below jobs are remembered beyond a command")
         try machine.calls.check(against: special, in: slots)
         try machine.ranked.check(against: special, in: slots)
         try require(machine.setAside.all == aside.sorted(), "the jobs that are set aside differ from a recount")
@@ -65,6 +66,8 @@ extension Mixer {
             combine(signal.name)
             combine(signal.value)
             combine(signal.sentOn)
+            combine(signal.origin)
+            if let post = signal.post { combine(post.content(on: "")) }
         }
         combine(values.suspension?.since)
         for offset in values.suspension?.awaited ?? [] {
@@ -76,7 +79,12 @@ extension Mixer {
         // What format 5 has added counts only if it is there.
         let marks = UInt64(values.lostSignals) << 16 | UInt64(values.rank) << 1 | (values.needsRaces ? 1 : 0)
         if marks != 0 { combine(marks) }
-        if values.overcome != Setbacks() { combine(UInt64(values.overcome.failures) << 32 | UInt64(values.overcome.lostClaims)) }
+        if values.countsAtLastStep != FailureCounts() {
+            combine(UInt64(values.countsAtLastStep.failures) << 32 | UInt64(values.countsAtLastStep.lostClaims))
+        }
+        let counts = UInt64(values.stepFailures) << 32 | UInt64(values.startingSignals)
+        if counts != 0 { combine(counts) }
+        if let post = values.lastPost { combine(post.content(on: "")) }
         if values.errorRecording != .off { combine((values.errorRecording.isRequired ? 2 : 1) as UInt64) }
         if let hold = values.errorRecording.hold {
             combine(hold.reason)
@@ -89,7 +97,7 @@ extension Mixer {
         for step in values.undone ?? [] { combine(step) }
         guard let run = values.cancelledRun else { return }
         combine(run.owner)
-        combine(run.fence << 2 | (run.holdsRestore ? 2 : 0) | (run.isReset ? 1 : 0))
+        combine(run.fence << 2 | (run.delaysRestore ? 2 : 0) | (run.isReset ? 1 : 0))
         combine(run.until)
         if let id = run.hookJob { combine(id) }
     }
@@ -104,9 +112,16 @@ extension Mixer {
         if marks != 0 || step.digest != 0 { for number in [marks, step.digest] { combine(number) } }
         if step.runMilliseconds > 0 || step.isHandled { combine(UInt64(step.runMilliseconds) << 1 | (step.isHandled ? 1 : 0)) }
         if let name = step.attemptOf { combine(name) }
+        combine(step.origin)
     }
 
-    private mutating func combine(_ link: JobLink) {
+    private mutating func combine(_ origin: SignalOrigin) {
+        guard !origin.isPlain else { return }
+        combine(origin.request)
+        combine(((origin.isPosted ? 2 : 0) | (origin.hasStartedJob ? 1 : 0)) as UInt64)
+    }
+
+    mutating func combine(_ link: JobLink) {
         combine(link.board)
         combine(link.id)
         combine(link.position)

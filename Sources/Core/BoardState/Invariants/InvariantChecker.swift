@@ -37,6 +37,7 @@ package struct InvariantChecker {
         if slots.large.bytes > 0 || !slots.large.held.isEmpty { try checkLargeDetails() }
         if machine.format.has(.flow) { try checkFlow(special) }
         if machine.format.has(.workflows) { try checkWorkflows(special) }
+        if machine.format.has(.conversations) { try checkConversations() }
         try checkTimers(special)
         try checkSessions()
         try checkOwningSessions(special)
@@ -50,7 +51,9 @@ package struct InvariantChecker {
     /// Checks each job's record, and returns the special jobs: those that are not ready, or have extras or an expiry timer. Most
     /// other checks need only the special jobs, which saves each of them a pass over a whole backlog.
     private func checkJobs() throws(BrokenInvariant) -> [Slot] {
-        var (positions, fences, special) = ([UInt64](), [UInt64](), [Slot]())
+        var positions = [UInt64]()
+        var fences = [UInt64]()
+        var special = [Slot]()
         positions.reserveCapacity(slots.count)
         var bytes = 0
         for slot in slots.indices {
@@ -173,12 +176,15 @@ package struct InvariantChecker {
     /// Checks that the order has only jobs that belong to it, each once. With the right count, it then has all of them.
     private func check(_ order: JobOrder, of lane: Int, byPlace: Bool = false, _ belongs: (Slot) -> Bool) throws(BrokenInvariant)
     {
-        var (last, count, isRight) = (0 as UInt64, 0, true)
+        var last = 0 as UInt64
+        var count = 0
+        var isRight = true
         order.forEach { job in
             let expected = byPlace ? slots[job.slot].place : slots[job.slot].position
             isRight = isRight && job.position > last && expected == job.position
             isRight = isRight && machine.lane(of: job.slot) == lane && belongs(job.slot)
-            (last, count) = (job.position, count + 1)
+            last = job.position
+            count = count + 1
         }
         try require(isRight && count == order.count, "an order of jobs has a wrong entry, or a wrong count")
     }
@@ -231,7 +237,7 @@ package struct InvariantChecker {
             if let end = record.leaseUntil { expected.append(machine.timer(.lease, end, of: slot)) }
             if let end = record.extras?.values.runUntil { expected.append(machine.timer(.run, end, of: slot)) }
             if record.isOnBoard, let end = record.stepDeadline { expected.append(machine.timer(.step, end, of: slot)) }
-            if record.state == .unclaimed, !record.isReady, !record.isHeldBack {
+            if record.state == .unclaimed, !record.isReady, !record.isBlocked {
                 guard let end = record.notBefore else { throw BrokenInvariant("\(record.id) waits without a deadline") }
                 expected.append(machine.timer(.delay, end, of: slot))
             }

@@ -8,12 +8,17 @@ extension BoardMachine {
     /// `time`: by which the age of jobs counts. The log time stands still while nothing is written.
     package func jobs(_ query: JobsQuery, at time: JobTimestamp? = nil) throws(JobboardError) -> JobsPage {
         let end = try pageEnd(of: query)
+        if query.isOfAllBoards { throw JobboardError(.unsupported, "this cluster keeps no archive; list each board") }
         var query = query
         // Without an archive, the memory has all complete jobs that there are.
-        if query.isStored { (query.isNewestFirst, query.filter) = (true, query.filter.onlyComplete) }
+        if query.isStored {
+            query.isNewestFirst = true
+            query.filter = query.filter.onlyComplete
+        }
         var page = PageBuilder(query: query, limits, position: lastPosition, now: max(now, time ?? now))
         guard let board = boards.indexes[query.board] else { return page.page }
-        let (priorities, last) = (query.filter.priorities, query.filter.lastPosition)
+        let priorities = query.filter.priorities
+        let last = query.filter.lastPosition
         let wanted = JobPriority.allCases.filter { priorities.isEmpty || priorities.contains($0) }
         guard !query.isNewestFirst else {
             listBackwards(wanted.map { lane(board, $0) }, through: min(last, end.map { max($0.position, 1) - 1 } ?? .max), &page)
@@ -40,7 +45,9 @@ extension BoardMachine {
         guard query.limit >= 1, query.limit <= limits.pageJobs else {
             throw JobboardError(.invalidArgument, "the limit of a listing must be 1 to \(limits.pageJobs)")
         }
-        if let board = query.filter.board, board != query.board {
+        if query.isOfAllBoards {
+            try format.require(.archiveOfAllBoards, for: "a list of all boards")
+        } else if let board = query.filter.board, board != query.board {
             throw JobboardError(.invalidArgument, "the filter names board \(board), but the list is of board \(query.board)")
         }
         if query.isStored, let refusal = query.filter.refusalForStoredJobs { throw refusal }
@@ -96,7 +103,8 @@ private struct PageBuilder {
     private var last: PageEnd?
 
     init(query: JobsQuery, _ limits: BoardLimits, position: UInt64, now: JobTimestamp) {
-        (self.query, self.limits) = (query, limits)
+        self.query = query
+        self.limits = limits
         states = query.filter.states.isEmpty ? [.unclaimed, .claimed] : query.filter.states
         matcher = FilterMatcher(query.filter, now: now)
         scansLeft = limits.pageScan
@@ -115,11 +123,11 @@ private struct PageBuilder {
             page.cursor = last?.cursor(of: query)
             return false
         }
-        scansLeft -= matcher.records(toSearch: job.lastFailure)
+        scansLeft -= matcher.records(toExamine: job)
         if matches {
             let job = job.listed(limits)
             page.jobs.append(job)
-            bytesLeft -= job.answerBytes
+            bytesLeft -= (query.isBrief ? job.withoutBody : job).answerBytes
         }
         last = PageEnd(priority: job.priority, position: job.position)
         return true

@@ -29,7 +29,7 @@ extension BoardMachine {
         return Self.count(boards[index].counts, state)
     }
 
-    /// The same for all boards together.
+    /// The number of jobs in this state on all boards together.
     package func totals(state: JobState?) -> Int {
         Self.count(boards.totals, state)
     }

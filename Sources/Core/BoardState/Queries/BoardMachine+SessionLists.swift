@@ -20,7 +20,9 @@ extension BoardMachine {
     /// sessions, so a page may be empty and still have a next one.
     package func entities(on board: String?, after number: UInt64, limit: Int) -> EntitiesPage {
         var page = EntitiesPage(entities: [], next: nil)
-        var (seen, bytes, last) = (0, 0, number)
+        var seen = 0
+        var bytes = 0
+        var last = number
         eachOwningSession(after: number) { session in
             guard seen < max(1, limit), page.entities.count < Int(limits.pageSessions), bytes < limits.pageBytes else {
                 page.next = last
@@ -32,7 +34,8 @@ extension BoardMachine {
                 page.entities.append(entity)
                 bytes += entity.content.textBytes
             }
-            (seen, last) = (seen + 1, session.number)
+            seen = seen + 1
+            last = session.number
             return true
         }
         return page

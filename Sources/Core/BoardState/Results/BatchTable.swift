@@ -12,7 +12,8 @@ struct BatchTable: Sendable {
 
         init?(_ batch: Batch?, _ name: String) {
             guard let batch, let since = batch.idleSince else { return nil }
-            (place, self.name) = ((batch.isClosed ? 0 : 1, since, batch.series), name)
+            place = (batch.isClosed ? 0 : 1, since, batch.series)
+            self.name = name
         }
     }
 
@@ -81,14 +82,84 @@ struct BatchTable: Sendable {
         guard let entries = idle.removeValue(forKey: board) else { return }
         entries.forEach { self[GroupKey(board: board, name: $0.name)] = nil }
     }
+
+    // MARK: Boards that were removed
+
+    /// The row of the notes of loss. Apart from the shelved batches, so that those can't push them out.
+    private static let notes = BoardIndex(raw: -2)
+
+    /// The key of a record that belongs to no board: a batch's name has two hashes, and a note's one.
+    static func key(ofShelved name: String) -> GroupKey {
+        GroupKey(board: name.utf8.dropFirst().contains(0) ? .nowhere : notes, name: name)
+    }
+
+    /// Copies the batches of a board that is about to be dropped, since a dependant may still be posted after them. All such
+    /// boards together keep `most`.
+    mutating func shelve(_ board: BoardIndex, named name: String, at now: JobTimestamp, most: Int) {
+        var entries = idle[board]?.all ?? []
+        if mayHaveLost(on: board, isOpen: true, at: now), !entries.isEmpty,
+            let batch = records[GroupKey(board: board, name: entries.removeFirst().name)]
+        {
+            noteLoss(of: batch, as: GroupKey(shelved: nil, of: name), at: now)
+        }
+        for entry in entries {
+            let key = GroupKey(board: board, name: entry.name)
+            store(records[key], for: GroupKey(shelved: key, of: name))
+        }
+        while idleCount(on: .nowhere) > most, let first = idle[.nowhere]?.first {
+            let key = GroupKey(board: .nowhere, name: first.name)
+            guard let batch = records[key] else { return }
+            store(nil, for: key)
+            guard !batch.isClosed, now.milliseconds - first.place.since < Self.lifetime else { continue }
+            noteLoss(of: batch, as: key.noteOfLoss, at: now)
+        }
+        while idleCount(on: Self.notes) > most, let first = idle[Self.notes]?.first {
+            store(nil, for: GroupKey(board: Self.notes, name: first.name))
+        }
+    }
+
+    /// One record stands for all open batches that a removed board has lost. Its series only has to be unique.
+    private mutating func noteLoss(of batch: Batch, as key: GroupKey, at now: JobTimestamp) {
+        var note = Batch(series: batch.series)
+        note.idleSince = now.milliseconds
+        store(note, for: key)
+    }
+
+    /// Gives a board that was created again the batch that its group had, or the knowledge that it may be lost.
+    mutating func unshelve(_ key: GroupKey, ofBoard name: String, at now: JobTimestamp, most: Int) {
+        guard idleCount(on: .nowhere) + idleCount(on: Self.notes) > 0, self[key] == nil else { return }
+        let shelved = GroupKey(shelved: key, of: name)
+        if let batch = records[shelved] {
+            store(nil, for: shelved)
+            store(batch, for: key)
+            rest(key, at: now, most: most)
+        } else if let time = records[shelved.noteOfLoss]?.idleSince {
+            var lost = losses[key.board] ?? BatchLosses()
+            lost.any = max(lost.any, time)
+            lost.open = max(lost.open, time)
+            losses[key.board] = lost
+        }
+    }
 }
 
 extension GroupKey {
     /// With a hash in place of the name. No group's name has a control character.
-    fileprivate var erased: GroupKey {
+    fileprivate var erased: GroupKey { GroupKey(board: board, name: Self.hash(of: name)) }
+
+    /// The hash of a removed board's name, followed by that of its group's.
+    fileprivate init(shelved key: GroupKey?, of board: String) {
+        let group = key.map { $0.isErased ? $0.name : $0.erased.name }
+        self = BatchTable.key(ofShelved: Self.hash(of: board) + (group ?? ""))
+    }
+
+    /// For a shelved key: the one without the group.
+    fileprivate var noteOfLoss: GroupKey {
+        BatchTable.key(ofShelved: "\0" + String(decoding: name.utf8.dropFirst().prefix { $0 != 0 }, as: UTF8.self))
+    }
+
+    private static func hash(of name: String) -> String {
         var name = name
-        let hash = name.withUTF8 { XXH64.checksum(UnsafeRawBufferPointer($0)) }
-        return GroupKey(board: board, name: "\0" + String(hash, radix: 36))
+        return "\0" + String(name.withUTF8 { XXH64.checksum(UnsafeRawBufferPointer($0)) }, radix: 36)
     }
 
     fileprivate var isErased: Bool { name.utf8.first == 0 }
@@ -100,12 +171,14 @@ package struct Batch: Sendable, Equatable {
     /// See `BatchPart`.
     package var series: UInt64
     /// The numbers of the last part before this batch, and of the last part.
-    package var (after, posted): (UInt64, UInt64) = (0, 0)
+    package var after: UInt64 = 0
+    package var posted: UInt64 = 0
     package var isClosed = false
     /// It may have had parts before the count began.
     package var isUncertain = false
     /// Of the parts that were purged from the trash: the highest number, and the latest position at which one was trashed.
-    package var (lastPurged, lastPurgedFailure): (UInt64, UInt64) = (0, 0)
+    package var lastPurged: UInt64 = 0
+    package var lastPurgedFailure: UInt64 = 0
     /// Since when the group has no jobs, in milliseconds of log time; nil while it exists.
     package var idleSince: Int64?
 
@@ -114,7 +187,8 @@ package struct Batch: Sendable, Equatable {
 
 /// When the batches were last used that a board had no room for, in milliseconds of log time; 0 if it has lost none.
 package struct BatchLosses: Sendable, Equatable {
-    package var (open, any): (Int64, Int64) = (0, 0)
+    package var open: Int64 = 0
+    package var any: Int64 = 0
 
     package init() {}
 }

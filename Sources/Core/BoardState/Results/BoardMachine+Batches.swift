@@ -30,8 +30,11 @@ extension BoardMachine {
 
     /// The extras of a job that is posted now. It waits only for the dependencies that are not met yet.
     mutating func extras(of new: NewJob, on board: BoardIndex, poster: Slot?, _ holders: KeyHolders) -> JobExtras? {
-        var (values, parents) = (new.extras?.values ?? JobExtras.Values(), JobParents())
-        (values.after, values.maxDelayMilliseconds, values.parents) = ([], nil, nil)
+        var values = new.extras?.values ?? JobExtras.Values()
+        var parents = JobParents()
+        values.after = []
+        values.maxDelayMilliseconds = nil
+        values.parents = nil
         for named in new.after {
             // A holder that comes later in the post has no position yet.
             let holder = (holders[named]?.job).flatMap { $0.position > 0 || slots.find($0.id, on: board) != nil ? $0 : nil }
@@ -47,6 +50,9 @@ extension BoardMachine {
         if let awaited, fate(ofGroup: awaited, on: board) == .complete { values.afterGroup = nil }
         if !values.isWaiting { values.afterFailed = .trash }
         guard format.has(.parents) else { return JobExtras(values) }
+        for case let group? in [awaited, values.group] {
+            batches.unshelve(GroupKey(board: board, name: group), ofBoard: boards[board].name, at: now, most: limits.idleBatches)
+        }
         parents.batch = awaited.map { range(of: GroupKey(board: board, name: $0), isMet: values.afterGroup == nil) }
         parents.poster = poster.map { JobExtras.Dependency(id: slots[$0].id, position: slots[$0].position) }
         if parents != JobParents() { values.parents = parents }
@@ -64,8 +70,13 @@ extension BoardMachine {
 
     private mutating func nextPart(of key: GroupKey) -> BatchPart {
         var batch = batches[key] ?? newBatch(key, series: (lastPosition + 1) << 1)
-        if batch.isClosed { (batch.after, batch.isClosed, batch.isUncertain) = (batch.posted, false, false) }
-        (batch.posted, batch.idleSince) = (batch.posted + 1, nil)
+        if batch.isClosed {
+            batch.after = batch.posted
+            batch.isClosed = false
+            batch.isUncertain = false
+        }
+        batch.posted = batch.posted + 1
+        batch.idleSince = nil
         batches[key] = batch
         return BatchPart(series: batch.series, number: batch.posted)
     }
@@ -75,11 +86,17 @@ extension BoardMachine {
         let isGroup = groups.find(key.name, on: key.board) != nil
         // An odd series, since the same job may begin that of its own group.
         guard var batch = batches[key] ?? (isGroup ? newBatch(key, series: (lastPosition + 1) << 1 | 1) : nil) else {
-            (range.through, range.isUncertain) = (0, batches.mayHaveLost(on: key.board, isOpen: false, at: now))
+            range.through = 0
+            range.isUncertain = batches.mayHaveLost(on: key.board, isOpen: false, at: now)
             return range
         }
-        (range.series, range.after, range.isUncertain) = (batch.series, batch.after, batch.isUncertain)
-        if isMet { (range.through, batch.isClosed) = (batch.posted, true) }
+        range.series = batch.series
+        range.after = batch.after
+        range.isUncertain = batch.isUncertain
+        if isMet {
+            range.through = batch.posted
+            batch.isClosed = true
+        }
         batches[key] = batch
         return range
     }

@@ -50,16 +50,19 @@ extension BoardMachine {
         func gone(_ why: String) -> JobboardError {
             JobboardError(.notFound, "job \(job.id) on board \(job.board) is forgotten: \(why)", reason: .forgotten)
         }
-        let (settings, finishedOn) = (currentSettings(of: job.board), job.lastModified.milliseconds)
-        if purges.hides(job) || tombstone(on: job.board, where: { $0.job == job.id && $0.position >= job.position }) != nil {
-            return Self.noJob(job.id, on: job.board)
-        }
+        let settings = currentSettings(of: job.board)
+        let finishedOn = job.lastModified.milliseconds
+        if isPurged(job) { return Self.noJob(job.id, on: job.board) }
         if settings.keepsNoCompleteJobs { return gone("the board's keep_complete or keep_complete_bytes is 0") }
         if let age = settings.completeMilliseconds, max(now, time).milliseconds - finishedOn >= Int64(clamping: age) {
             return gone("it is older than the board's keep_complete_for")
         }
         guard finishedOn <= deletions.floor(of: job.board) else { return nil }
         return gone("a purge, or an earlier keep_complete or keep_complete_for, has deleted the board's jobs of that time")
+    }
+
+    func isPurged(_ job: Job) -> Bool {
+        purges.hides(job) || tombstone(on: job.board, where: { $0.job == job.id && $0.position >= job.position }) != nil
     }
 
     /// What floors, tombstones and the ledger hide, for the nodes to erase. `withSettings`: also what the boards' settings hide
@@ -84,7 +87,8 @@ extension BoardMachine {
     /// A job in memory is about to be purged. A trashed one leaves a trace only if it may be asked for as a parent, or to hide an
     /// earlier job with its id, which format 3 does only for a purge by id.
     mutating func bury(_ slot: Slot, byID: Bool) {
-        let (record, isComplete) = (slots[slot], slots[slot].state == .complete)
+        let record = slots[slot]
+        let isComplete = slots[slot].state == .complete
         if !isComplete { losePart(slot) }
         let isAskedFor = isComplete || record.extras?.values.part != nil || parentIndex.isNeeded(slots[slot])
         if isAskedFor || hasForgottenJobs { mark(job(in: slot), as: isComplete ? .purged : .purgedFromTrash) }
@@ -100,7 +104,8 @@ extension BoardMachine {
         list(job, before: lastPosition + 1)
         guard format.has(.archive), finished != nil else { return }
         var mark = FinishedJob(job, consumed: lastPosition + 1).outline(named: format.has(.erasedEvents) ? "" : job.name)
-        (mark.fate, mark.job.lastModified) = (fate, now)
+        mark.fate = fate
+        mark.job.lastModified = now
         if let part = job.extras?.values.part { mark.job.changeRare { $0.extras = JobExtras.changing(nil) { $0.part = part } } }
         finished?.append(mark)
     }
@@ -108,8 +113,12 @@ extension BoardMachine {
     /// Notes in the ledger that the runs of a job's id before a position are purged.
     mutating func list(_ job: Job, before position: UInt64) {
         guard format.has(.purgeLedger) else { return }
+        if format.has(.conversations) { conversations.delete(JobKey(board: job.board, id: job.id), before: position) }
         // Without a plan, no leader would ever shorten the list.
-        guard archive[.finished]?.isKept == true else { return purges.start = lastPosition + 2 }
+        guard archive[.finished]?.isKept == true else {
+            purges.start = lastPosition + 2
+            return
+        }
         let purge = PurgeLedger.Purge(board: job.board, job: job.id, before: position, position: lastPosition + 1)
         purges.add(purge, limit: limits.listedPurges)
     }
@@ -119,6 +128,7 @@ extension BoardMachine {
             eventErasure = plan.erased
             bulk.eraseTexts(before: plan.erased)
             batches.eraseNames()
+            eraseDeletedConversations()
         }
         archive[part] = plan
         if part == .finished, plan.erased > 0 { purges.forget(before: plan.erased) }
@@ -133,7 +143,7 @@ extension BoardMachine {
         deletions.insert(stone, on: board)
         guard deletions.count(on: board) > limits.tombstones || deletions.count > 4 * limits.tombstones else { return }
         // Another board may have only tombstones of format 3, which would leave a floor.
-        if let loser = format.has(.archive) ? board : deletions.greatestHolder { deletions.dropTombstone(on: loser) }
+        if let loser = format.has(.archive) ? board : deletions.boardWithLargestShare { deletions.dropTombstone(on: loser) }
     }
 
     /// Deletes from the disks all jobs of a board that were consumed up to a time.

@@ -11,7 +11,10 @@ package struct FinishedQuery: Sendable, Equatable {
     package var firstPart: BatchPart?
     package var lastPart: UInt64 = 0
 
-    package init(board: String?, jobs: [JobExtras.Dependency] = []) { (self.board, self.jobs) = (board, jobs) }
+    package init(board: String?, jobs: [JobExtras.Dependency] = []) {
+        self.board = board
+        self.jobs = jobs
+    }
 }
 
 extension FlowQuery {
@@ -75,11 +78,14 @@ extension BoardMachine {
         throws(JobboardError) -> ParentsStep
     {
         let parents = job.extras?.values.parents ?? JobParents()
-        let (jobs, numbers) = (parents.listed, try numbers(of: parents.batch, for: job))
+        let jobs = parents.listed
+        let numbers = try numbers(of: parents.batch, for: job)
         var page = RelatedJobs(jobs: [], cursor: nil)
         let total = jobs.count + numbers.count
-        (page.total, page.owner) = (total, job.state == .claimed ? job.owner : nil)
-        var (index, bytes) = (Int(clamping: try Self.number(in: cursor)), 0)
+        page.total = total
+        page.owner = job.state == .claimed ? job.owner : nil
+        var index = Int(clamping: try Self.number(in: cursor))
+        var bytes = 0
         while index < total, page.jobs.count < limit, bytes < limits.pageBytes {
             let parent: Parent =
                 index < jobs.count
@@ -89,9 +95,8 @@ extension BoardMachine {
                 guard page.jobs.isEmpty else { break }
                 var query = FinishedQuery(board: job.board, jobs: Array(jobs.dropFirst(index)))
                 if case .part(let part) = parent {
-                    (query.firstPart, query.lastPart) = (
-                        part, min(numbers.upperBound - 1, part.number | (FinishedQuery.partsPerRun - 1))
-                    )
+                    query.firstPart = part
+                    query.lastPart = min(numbers.upperBound - 1, part.number | (FinishedQuery.partsPerRun - 1))
                 }
                 return .needs(query)
             }
@@ -99,7 +104,10 @@ extension BoardMachine {
             if found.state == .trashed { found.setCheckpoint(nil) } else { found.dropWhatOnlyStoredCopiesHave() }
             if let undone = job.workflow?.values.undone, found.position == parents.poster?.position {
                 found = found.withoutSteps
-                found.changeWorkflow { ($0.steps, $0.suspension) = (StepList(undone), nil) }
+                found.changeWorkflow {
+                    $0.steps = StepList(undone)
+                    $0.suspension = nil
+                }
             }
             if stored.isEmpty, let query = movedResults(referencedBy: found) {
                 guard page.jobs.isEmpty else { break }
@@ -107,7 +115,8 @@ extension BoardMachine {
             }
             if found.steps.contains(where: \.isReferenced) { found.changeWorkflow { $0.steps = withResults($0, stored: stored) } }
             page.jobs.append(found)
-            (index, bytes) = (index + 1, bytes + found.answerBytes)
+            index = index + 1
+            bytes = bytes + found.answerBytes
         }
         if index < total { page.cursor = "\(index)" }
         return .page(page)

@@ -12,7 +12,8 @@ extension BoardMachine {
         for link in lost where !parentIndex.hasPin(like: link) {
             var work = DeferredWork(link.source, .release, on: board)
             let pending = deferred.work(like: work)
-            (work.cursor, work.end) = (min(link.after, pending?.cursor ?? .max), max(link.through, pending?.end ?? 0))
+            work.cursor = min(link.after, pending?.cursor ?? .max)
+            work.end = max(link.through, pending?.end ?? 0)
             schedule(work)
         }
     }
@@ -26,13 +27,15 @@ extension BoardMachine {
 
     /// Forgets the work's job or its next part, if that is pinned and no longer needed. Returns what is left to do.
     mutating func release(_ work: DeferredWork) -> DeferredWork? {
-        var (slot, rest): (Slot?, DeferredWork?) = (nil, nil)
+        var slot: Slot? = nil
+        var rest: DeferredWork? = nil
         if !work.source.isGroup {
             slot = job(at: work.source.position, on: work.board, in: \.complete)
         } else if let next = parentIndex.part(after: BatchPart(series: work.source.position, number: work.cursor)),
             next.part.number <= work.end, boards[work.board].pinned.count > 0
         {
-            (slot, rest) = (next.slot, work)
+            slot = next.slot
+            rest = work
             rest?.cursor = next.part.number
         }
         if let slot, slots[slot].has(.isPinned), !parentIndex.isNeeded(slots[slot]),
@@ -90,16 +93,17 @@ extension BoardMachine {
 
     /// The unfinished job that pins the most bytes on a board, as far as `pageScan` of its pinned jobs tell. A caller may be on
     /// another board.
-    package func greatestPinHolder(on board: String) -> JobLink? {
+    package func jobThatPinsMost(on board: String) -> JobLink? {
         guard let index = boards.indexes[board] else { return nil }
-        var (bytes, greatest) = ([Slot: Int](), (slot: Slot?.none, bytes: 0))
+        var bytes = [Slot: Int]()
+        var greatest = (slot: Slot?.none, bytes: 0)
         for entry in boards[index].pinned.entries.elements().prefix(limits.pageScan) {
             let job = slots[entry.slot]
-            guard let holder = parentIndex.holder(ofPinOn: job) ?? calls.caller(thatNeeds: job.position, format: format)
+            guard let pinner = parentIndex.dependant(thatPins: job) ?? calls.caller(thatNeeds: job.position, format: format)
             else { continue }
-            let sum = bytes[holder, default: 0] + Int(entry.cost)
-            bytes[holder] = sum
-            if sum > greatest.bytes { greatest = (holder, sum) }
+            let sum = bytes[pinner, default: 0] + Int(entry.cost)
+            bytes[pinner] = sum
+            if sum > greatest.bytes { greatest = (pinner, sum) }
         }
         return greatest.slot.map { JobLink(board: boardName(of: $0), id: slots[$0].id, position: slots[$0].position) }
     }

@@ -5,8 +5,11 @@ extension BoardMachine {
         let board = slots[slot].board
         boards[board].remembered += 1
         enterMemory(slots.completedEntry(slot), of: board)
-        guard !boards[board].completed.isOwn else { return _ = tendMemory(of: board) }
-        while completed.isOver(limits.sharedRetention) { forgetOldest(on: greatestHolder(likely: board)) }
+        guard !boards[board].completed.isOwn else {
+            _ = tendMemory(of: board)
+            return
+        }
+        while completed.isOver(limits.sharedRetention) { forgetOldest(on: boardWithLargestShare(likely: board)) }
     }
 
     @inline(__always)
@@ -45,7 +48,8 @@ extension BoardMachine {
 
     /// Forgets a complete job out of turn.
     mutating func forgetRemembered(_ entry: CompletedMemory.Entry) {
-        let (slot, board) = (entry.slot, slots[entry.slot].board)
+        let slot = entry.slot
+        let board = slots[entry.slot].board
         if slots[slot].has(.isPinned) {
             boards.unpin(entry, on: board)
         } else {
@@ -151,7 +155,8 @@ extension BoardMachine {
             }
             let next = Int(sweep.priority.rawValue) + 1
             guard next < JobPriority.allCases.count else { return nil }
-            (sweep.priority, sweep.position) = (JobPriority.allCases[next], 0)
+            sweep.priority = JobPriority.allCases[next]
+            sweep.position = 0
         }
     }
 

@@ -11,15 +11,15 @@ struct Deletions: Sendable {
     }
 
     /// The board with the most tombstones is first.
-    private struct Holder: Sendable, Comparable {
+    private struct Share: Sendable, Comparable {
         let count: Int
         let board: String
 
-        static func < (left: Holder, right: Holder) -> Bool { (right.count, left.board) < (left.count, right.board) }
+        static func < (left: Share, right: Share) -> Bool { (right.count, left.board) < (left.count, right.board) }
     }
 
     private(set) var boards: [String: Record] = [:]
-    private var holders = SortedPages<Holder>()
+    private var shares = SortedPages<Share>()
     private(set) var count = 0
     /// The floor of all boards, from the records that there was no room for.
     var floor: Int64 = 0
@@ -30,7 +30,7 @@ struct Deletions: Sendable {
     var bytes: Int { boards.count * StateCost.deletions + count * StateCost.tombstone }
 
     /// The board with the most tombstones.
-    var greatestHolder: String? { holders.first?.board }
+    var boardWithLargestShare: String? { shares.first?.board }
 
     func count(on board: String) -> Int { boards[board]?.tombstones.count ?? 0 }
 
@@ -44,7 +44,8 @@ struct Deletions: Sendable {
     /// Precondition: the board has a record.
     mutating func insert(_ new: Tombstone, on board: String) {
         let rank = new.completedOn ?? -1
-        var (low, high) = (0, count(on: board))
+        var low = 0
+        var high = count(on: board)
         while low < high {
             let middle = (low + high) / 2
             if boards[board]?.tombstones[middle].completedOn ?? -1 <= rank { low = middle + 1 } else { high = middle }
@@ -70,8 +71,8 @@ struct Deletions: Sendable {
     /// To be called after the board's tombstones have changed.
     private mutating func recount(_ board: String, by change: Int) {
         let own = count(on: board)
-        if own > change { holders.remove(Holder(count: own - change, board: board)) }
-        if own > 0 { holders.insert(Holder(count: own, board: board)) }
+        if own > change { shares.remove(Share(count: own - change, board: board)) }
+        if own > 0 { shares.insert(Share(count: own, board: board)) }
         count += change
     }
 }

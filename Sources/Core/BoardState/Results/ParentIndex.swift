@@ -70,7 +70,7 @@ struct ParentIndex: Sendable {
     }
 
     /// One of the unfinished jobs that were posted after this one.
-    func holder(ofPinOn job: JobRecord) -> Slot? {
+    func dependant(thatPins job: JobRecord) -> Slot? {
         if let link = pins.next(after: ParentLink(board: job.board, source: .job(job.position))) { return link.slot }
         guard let part = job.extras?.values.part, let range = pins.ranges(with: part, on: job.board, most: 16).first else {
             return nil
@@ -100,7 +100,10 @@ struct ParentIndex: Sendable {
     /// Compares with what the jobs say.
     /// `jobs`: at least those with extras.
     func check(against jobs: [Slot], in slots: JobSlots) throws(BrokenInvariant) {
-        var (all, pinning, numbered, inTrash) = ([ParentLink](), [ParentLink](), [Part](), 0)
+        var all = [ParentLink]()
+        var pinning = [ParentLink]()
+        var numbered = [Part]()
+        var inTrash = 0
         for slot in jobs {
             guard let values = slots[slot].extras?.values else { continue }
             if let part = values.part { numbered.append(Part(part: part, slot: slot)) }
@@ -126,7 +129,8 @@ extension JobRecord {
     fileprivate func batchLink(in slot: Slot) -> ParentLink? {
         guard let range = extras?.values.parents?.batch, range.series != 0 else { return nil }
         var link = link(from: .group(range.series), in: slot)
-        (link.after, link.through) = (range.after, range.through ?? .max)
+        link.after = range.after
+        link.through = range.through ?? .max
         return link
     }
 

@@ -58,7 +58,10 @@ package struct PurgeLedger: Sendable {
 
     mutating func forget(before position: UInt64) {
         while purges.first?.position ?? .max < position { _ = removeFirst() }
-        if purges.isEmpty { (purges, newest) = ([], [:]) }
+        if purges.isEmpty {
+            purges = []
+            newest = [:]
+        }
         unlisted = unlisted.filter { $0.value.upperBound > position }
     }
 
@@ -72,7 +75,7 @@ package struct PurgeLedger: Sendable {
     /// The positions at which there are purges that only marks tell of.
     package var overflow: RangeSet<UInt64> { RangeSet(unlisted.values) }
 
-    /// The same with those at which there may be any.
+    /// The positions at which there may be purges that only purge marks record.
     package var uncovered: RangeSet<UInt64> { overflow.union(RangeSet(0..<start)) }
 
     /// A job of the board that was posted before this position may have been purged at one of these.

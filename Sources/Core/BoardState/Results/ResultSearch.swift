@@ -32,7 +32,8 @@ package struct ResultSearch: Sendable {
         var bytes = 0
         var looks = machine.limits.pageScan
         for board in boards(withAtLeast: wanted.leastOfBoard, in: machine) {
-            let (name, entries) = (machine.boards[board].name, machine.boards[board].completed.entries)
+            let name = machine.boards[board].name
+            let entries = machine.boards[board].completed.entries
             var last = CompletedMemory.Entry(consumed: examined[name] ?? 0, slot: .nowhere, cost: 0)
             defer { examined[name] = last.consumed }
             for entry in entries.elements(from: entries.location(after: last)) {
@@ -51,7 +52,7 @@ package struct ResultSearch: Sendable {
         return found
     }
 
-    /// Those with jobs that are yet to be looked at.
+    /// The boards with jobs that the search has not looked at yet.
     private func boards(withAtLeast bytes: Int, in machine: BoardMachine) -> [BoardIndex] {
         let boards = machine.boards
         let open = boards.indices.filter { board in

@@ -1,23 +1,25 @@
 /// The sums over the complete jobs of all boards without a memory of their own, and which of these boards must forget one first.
 struct SharedRetention: Sendable {
     /// A board's place in an order: the one that holds the most first, and of equals the one with the oldest job.
-    struct Holder: Sendable, Comparable {
+    struct Share: Sendable, Comparable {
         let amount: Int
         let oldest: UInt64
         let board: BoardIndex
 
-        static func < (left: Holder, right: Holder) -> Bool {
+        static func < (left: Share, right: Share) -> Bool {
             (right.amount, left.oldest, left.board) < (left.amount, right.oldest, right.board)
         }
     }
 
     /// Behind a reference, since the machine is copied often.
     private struct Orders {
-        var (byJobs, byBytes) = (SortedPages<Holder>(), SortedPages<Holder>())
-        var listed: [BoardIndex: (jobs: Holder, bytes: Holder)] = [:]
+        var byJobs = SortedPages<Share>()
+        var byBytes = SortedPages<Share>()
+        var listed: [BoardIndex: (jobs: Share, bytes: Share)] = [:]
     }
 
-    var (count, bytes) = (0, 0)
+    var count = 0
+    var bytes = 0
     /// The boards whose places are out of date. The orders are rarely needed, since mostly one board holds more than half.
     var changed: [BoardIndex] = []
     private var orders: ContiguousArray<Orders> = [Orders()]
@@ -33,8 +35,8 @@ struct SharedRetention: Sendable {
             orders[0].byBytes.remove(old.bytes)
         }
         guard let memory, let oldest = memory.entries.first?.consumed else { return }
-        let jobs = Holder(amount: byAge ? 0 : memory.count, oldest: oldest, board: board)
-        let bytes = Holder(amount: byAge ? 0 : memory.bytes, oldest: oldest, board: board)
+        let jobs = Share(amount: byAge ? 0 : memory.count, oldest: oldest, board: board)
+        let bytes = Share(amount: byAge ? 0 : memory.bytes, oldest: oldest, board: board)
         orders[0].listed[board] = (jobs, bytes)
         orders[0].byJobs.insert(jobs)
         orders[0].byBytes.insert(bytes)
@@ -43,7 +45,7 @@ struct SharedRetention: Sendable {
 
 extension BoardMachine {
     /// The board that must forget a job, since the boards together are over the shared limits. `likely`: a board to try first.
-    mutating func greatestHolder(likely: BoardIndex) -> BoardIndex {
+    mutating func boardWithLargestShare(likely: BoardIndex) -> BoardIndex {
         let byJobs = completed.count > limits.completedJobs
         let (own, all) =
             byJobs

@@ -12,18 +12,20 @@ extension BoardMachine {
         changeRare(of: slot) { values in
             if let tags = changes.tags { values.tags = tags }
             if let most = changes.failureLimit {
-                (values.maxFailures, values.isMaxFailuresDefault) = (most == 0 ? nil : most, false)
+                values.maxFailures = most == 0 ? nil : most
+                values.isMaxFailuresDefault = false
             }
         }
         takePlace(slot, from: changes.notBefore ?? slots[slot].notBefore)
         emit(.changed, slot, into: &events)
+        if let moment = changes.notBefore, moment <= now { endBackoffsOfSteps(of: slot, into: &events) }
         return job(in: slot).withoutBody
     }
 
     /// Takes an unclaimed job out of all orders, so that its priority and delay can be changed.
     mutating func leavePlace(_ slot: Slot) {
         if slots[slot].isReady, let index = group(of: slot), format.has(.keptTurns) {
-            groups.holdTurn(of: index, slots[slot].priority)
+            groups.keepTurn(of: index, slots[slot].priority)
         }
         leaveReadyOrWait(slot)
         lanes[lane(of: slot)].onBoard.remove(ordered(slot))

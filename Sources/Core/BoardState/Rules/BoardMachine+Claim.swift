@@ -67,6 +67,7 @@ extension BoardMachine {
         if stepSupport >= .races { slots[slot].ownerSeesRaces = true }
         if stepSupport == .attempts { slots[slot].ownerKnowsAttempts = true }
         if slots[slot].extras != nil { beginRun(slot) }
+        if hasOutput(slot) { voidDrafts(of: slot) }
         slots.bytes += who.utf8.count
         boards[slots[slot].board].lastClaim = now
         emit(.claimed, slot, owner: who, fence: lastFence, into: &events)
@@ -90,7 +91,8 @@ extension BoardMachine {
         }
         let limit = claimLimit(want, session)
         var claimed: [Slot] = []
-        var (bytes, skipped) = (0, 0)
+        var bytes = 0
+        var skipped = 0
         claiming: for priority in JobPriority.allCases where want.includes(priority) {
             while claimed.count < limit, bytes < limits.claimBytes, let slot = firstReady(for: want, board, priority) {
                 if slots[slot].extras != nil, misreads(slot, with: want.stepSupport) {
@@ -169,10 +171,11 @@ extension BoardMachine {
 }
 
 extension ClaimNext {
-    /// The same claim for one of its `names`.
+    /// This claim, restricted to one of its `names`.
     func narrowed(to name: String) -> ClaimNext {
         var want = self
-        (want.name, want.names) = (name, [])
+        want.name = name
+        want.names = []
         return want
     }
 

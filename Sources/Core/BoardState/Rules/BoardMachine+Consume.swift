@@ -17,7 +17,8 @@ extension BoardMachine {
     /// makes no difference if the follow-ups are those of the first consume.
     private func postedBefore(_ followUps: [NewJob], with slot: Slot) -> [JobID]? {
         guard !followUps.isEmpty else { return [] }
-        let (name, board) = (boardName(of: slot), slots[slot].board)
+        let name = boardName(of: slot)
+        let board = slots[slot].board
         if let posted = slots[slot].rare?.values.followUps, posted.jobs.count == followUps.count,
             posted.content == followUps.content(on: name)
         {
@@ -37,7 +38,7 @@ extension BoardMachine {
         if slots.find(job.id, on: board) != nil { return job.id }
         guard let key = job.key, job.onConflict == .same else { return nil }
         return switch holder(of: key, on: board) {
-        case .job(let slot)?: slots[slot].id
+        case .job(let slot)?: mayMerge(job, intoJobNamed: slots.name(of: slot)) ? slots[slot].id : nil
         case .gone(let id)?: id
         case nil: nil
         }
@@ -48,7 +49,8 @@ extension BoardMachine {
     mutating func consume(
         _ slot: Slot, result: [UInt8]?, followUps: [NewJob], _ steps: [PostStep], events: inout [JobEvent]
     ) -> Job {
-        let (board, name) = (slots[slot].board, boardName(of: slot))
+        let board = slots[slot].board
+        let name = boardName(of: slot)
         let posted = followUps.isEmpty ? [] : ids(after: steps, followUps, on: name)
         let holders = followUps.isEmpty ? [:] : keyHolders(steps, followUps, on: name)
         let work = slots[slot].extras
@@ -79,6 +81,8 @@ extension BoardMachine {
                 _ = carryOut(steps[index], followUps[index], on: name, [], &events)
             }
         }
+        let successor = work?.values.workflow.flatMap { passOnSignals(of: $0.values, from: slot, into: &events) }
+        if successor != nil || hasOutput(slot) { endOutput(of: slot, successor: successor) }
         remember(slot)
         return job.rare == nil ? job : job.consumed(with: posted)
     }
@@ -92,7 +96,7 @@ extension BoardMachine {
             case .new: ids.append(job.id)
             case .known(let slot), .replace(let slot), .delay(let slot): ids.append(slots[slot].id)
             case .same(let earlier), .amend(let earlier, _): ids.append(ids[earlier])
-            case .gone: ids.append(goneHolder(of: job.key, on: board).id)
+            case .gone: ids.append(goneJob(for: job, on: board).id)
             }
         }
         return ids

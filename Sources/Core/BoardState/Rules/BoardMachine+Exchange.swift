@@ -9,7 +9,10 @@ extension BoardMachine {
     private struct Room {
         var answer, kept: Int
 
-        init(_ limits: BoardLimits) { (answer, kept) = (limits.exchangeBytes, limits.exchangeKeptBytes) }
+        init(_ limits: BoardLimits) {
+            answer = limits.exchangeBytes
+            kept = limits.exchangeKeptBytes
+        }
 
         var isUsedUp: Bool { answer <= 0 || kept <= 0 }
     }
@@ -111,7 +114,8 @@ extension BoardMachine {
 
     /// If no operation has an effect, all of them meet the same state, so their outcomes are known.
     func prospect(of operations: [Command], key: IdempotencyKey?) -> Prospect {
-        var (outcomes, room) = ([Outcome](), Room(limits))
+        var outcomes = [Outcome]()
+        var room = Room(limits)
         for operation in operations where !room.isUsedUp {
             guard case .none(let outcome) = prospect(of: SessionCommand(operation: operation, key: key)) else { return .effect }
             room.answer -= outcome.answerBytes + operation.searchCost

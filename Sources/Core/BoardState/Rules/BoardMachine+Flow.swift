@@ -9,11 +9,11 @@ extension BoardMachine {
         if old != nil, values.afterFailed == .trash { countExposed(slot, step) }
         if old == nil { parentIndex.insert(slots[slot], in: slot) }
         if values.parents != nil { movePins(of: slot, from: old, to: new) }
-        let (wasLive, isLive) = (old == .unclaimed || old == .claimed, new == .unclaimed || new == .claimed)
+        let wasLive = old == .unclaimed || old == .claimed
+        let isLive = new == .unclaimed || new == .claimed
         if let name = values.schedule, wasLive != isLive {
-            let (key, entry) = (
-                BoardKey(board: board, key: name), NamedEntry(position: slots[slot].position, slot: slot, priority: .normal)
-            )
+            let key = BoardKey(board: board, key: name)
+            let entry = NamedEntry(position: slots[slot].position, slot: slot, priority: .normal)
             if isLive { schedules.live[key].insert(entry) } else { schedules.live[key].remove(entry) }
         }
         if values.workflow != nil { moveInWorkflow(slot, from: old, to: new) }
@@ -59,7 +59,10 @@ extension BoardMachine {
         let end = slots[slot].extras?.values.runUntil
         if let end { timers.remove(timer(.run, end, of: slot)) }
         guard end != nil || isComplete && slots[slot].extras?.values.checkpoint != nil else { return }
-        changeExtras(of: slot) { ($0.runUntil, $0.checkpoint) = (nil, isComplete ? nil : $0.checkpoint) }
+        changeExtras(of: slot) {
+            $0.runUntil = nil
+            $0.checkpoint = isComplete ? nil : $0.checkpoint
+        }
     }
 
     // MARK: Posts
@@ -90,7 +93,8 @@ extension BoardMachine {
             }
             earlier.insert(job.id)
             guard let group = job.group else { continue }
-            let (key, found) = (GroupKey(board: .nowhere, name: group), board.flatMap { groups.find(group, on: $0) })
+            let key = GroupKey(board: .nowhere, name: group)
+            let found = board.flatMap { groups.find(group, on: $0) }
             if found == nil, added[key] == nil { newGroups += 1 }
             added[key, default: 0] += 1
             guard let most = board.flatMap({ rule(for: group, on: $0) })?.policy.maxJobs else { continue }

@@ -59,7 +59,8 @@ extension BoardMachine {
             // Workers also say so of a run that has begun, and that they postpone.
             if delayMilliseconds ?? 0 == 0, slots[slot].steps.isEmpty { refundClaim(of: slot) }
         }
-        let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
+        let owner = slots.owner(of: slot)
+        let fence = slots[slot].fence
         liftHold(of: slot)
         var delay = delayMilliseconds
         if let failure {
@@ -107,10 +108,13 @@ extension BoardMachine {
 
     /// Takes the claim away from its owner, which is refused from then on. No failure and no lost claim is counted.
     mutating func release(_ slot: Slot, because reason: String, toTrash: Bool, into events: inout [JobEvent]) -> Job {
+        if slots[slot].has(.isLastClaim), !toTrash || format.has(.carefulRestores) {
+            return releaseLastClaim(slot, because: reason, into: &events)
+        }
         if toTrash { return trashUnderOwner(slot, because: reason, into: &events) }
-        if slots[slot].has(.isLastClaim) { return releaseLastClaim(slot, because: reason, into: &events) }
         noteDisplacedRun(of: slot)
-        let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
+        let owner = slots.owner(of: slot)
+        let fence = slots[slot].fence
         endClaim(slot, to: .unclaimed)
         becomeReadyOrWait(slot)
         emit(.abandoned, slot, owner: owner, fence: fence, failure: reason, into: &events)

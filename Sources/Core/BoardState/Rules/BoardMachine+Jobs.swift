@@ -37,6 +37,9 @@ extension BoardMachine {
         guard boards[board].isEmpty else { return }
         if boards[board].policy != nil { endPolicy(of: board) }
         for priority in JobPriority.allCases { lanes[lane(board, priority)] = Lane() }
+        if format.has(.batchesOfRemovedBoards) {
+            batches.shelve(board, named: boards[board].name, at: now, most: limits.idleBatches)
+        }
         batches.removeAll(on: board)
         boards.remove(board)
     }
@@ -73,7 +76,8 @@ extension BoardMachine {
         if let group = group(of: slot) { return updateQueue(of: slot, in: group) }
         lanes[lane(of: slot)].ready.insert(OrderedJob(position: slots[slot].place, slot: slot))
         guard boards[board].hasIndexes else { return }
-        let (named, position) = (namedEntry(slot), slots[slot].position)
+        let named = namedEntry(slot)
+        let position = slots[slot].position
         boards[board].names?.insert(named, of: slots.name(of: slot), postedAt: position)
         boards[board].unpaused?.insert(named, of: slots.name(of: slot), postedAt: position)
     }
@@ -88,7 +92,8 @@ extension BoardMachine {
         if let group = group(of: slot) { return updateQueue(of: slot, in: group) }
         lanes[lane(of: slot)].ready.remove(OrderedJob(position: slots[slot].place, slot: slot))
         guard boards[board].hasIndexes else { return }
-        let (named, position) = (namedEntry(slot), slots[slot].position)
+        let named = namedEntry(slot)
+        let position = slots[slot].position
         boards[board].names?.remove(named, of: slots.name(of: slot), postedAt: position)
         boards[board].unpaused?.remove(named, of: slots.name(of: slot), postedAt: position)
     }
@@ -100,7 +105,7 @@ extension BoardMachine {
     /// Makes an unclaimed job ready now, or after its delay, unless it waits for other jobs or for its steps.
     mutating func becomeReadyOrWait(_ slot: Slot) {
         guard slots[slot].rare != nil || slots[slot].lacksDetails else { return becomeReady(slot) }
-        guard !slots[slot].isHeldBack else { return }
+        guard !slots[slot].isBlocked else { return }
         if let moment = slots[slot].notBefore, moment > now {
             timers.insert(timer(.delay, moment, of: slot))
         } else {
@@ -129,12 +134,18 @@ extension BoardMachine {
         if state == .complete {
             slots[slot].complete(at: now)
             guard slots[slot].progress != nil || slots[slot].lastProgress != nil else { return }
-            changeRare(of: slot) { ($0.progress, $0.lastProgress) = (nil, nil) }
+            changeRare(of: slot) {
+                $0.progress = nil
+                $0.lastProgress = nil
+            }
         } else {
             slots.bytes -= slots.owner(of: slot)?.utf8.count ?? 0
             slots.release(slot, to: state, at: now)
             guard slots[slot].progress != nil else { return }
-            changeRare(of: slot) { ($0.progress, $0.lastProgress) = (nil, $0.progress) }
+            changeRare(of: slot) {
+                $0.lastProgress = $0.progress
+                $0.progress = nil
+            }
         }
     }
 
@@ -143,12 +154,16 @@ extension BoardMachine {
     /// time has passed meanwhile.
     mutating func endLease(_ slot: Slot, into events: inout [JobEvent]) {
         if slots[slot].has(.isLastClaim) { return loseLastClaim(slot, into: &events) }
-        let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
+        let owner = slots.owner(of: slot)
+        let fence = slots[slot].fence
         let lost = slots[slot].lostClaimCount &+ (slots[slot].lostClaimCount < .max ? 1 : 0)
         let most = slots[slot].maxLostClaims ?? NewJob.defaultMaxLostClaims
         let counted = lost - (slots[slot].lostClaimCount - slots[slot].counted.lostClaims)
         let pauseEnds = now.adding(milliseconds: Int64(backoffMilliseconds(slot, failures: counted)))
-        changeRare(of: slot) { ($0.lostClaims, $0.notBefore) = (lost, pauseEnds) }
+        changeRare(of: slot) {
+            $0.lostClaims = lost
+            $0.notBefore = pauseEnds
+        }
         endClaim(slot, to: .unclaimed)
         sendToBack(slot)
         note(.failed, of: slot)
@@ -184,7 +199,8 @@ extension BoardMachine {
 
     /// Changes fields that most jobs leave empty, and updates the accounted size.
     mutating func changeRare(of slot: Slot, _ change: (inout RareFields.Values) -> Void) {
-        let (old, wasRanked) = (slots[slot].rareCost, slots[slot].rank > 0)
+        let old = slots[slot].rareCost
+        let wasRanked = slots[slot].rank > 0
         slots[slot].rare = RareFields.changing(slots[slot].rare, change)
         let growth = slots[slot].rareCost - old
         slots.bytes += growth

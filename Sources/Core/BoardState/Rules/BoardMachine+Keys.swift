@@ -33,6 +33,9 @@ extension BoardMachine {
             case .job(let slot): (slots[slot].id, slots[slot].state)
             case .gone(let id): (id, nil)
             }
+        if case .job(let slot) = holder, !mayMerge(job, intoJobNamed: slots.name(of: slot)) {
+            throw StoredRefusal(.keyOfOtherName, [which(), "\(id)", slots.name(of: slot)]).error
+        }
         switch (job.onConflict, holder) {
         case (.same, .job(let slot)): return .known(slot)
         case (.same, .gone): return .gone
@@ -46,12 +49,21 @@ extension BoardMachine {
         }
     }
 
+    /// False if the holder's name stands in the way: a job with another name does other work. `refuse` has its own error.
+    func mayMerge(_ job: NewJob, intoJobNamed name: String) -> Bool {
+        job.chosenConflict == .same || job.onConflict == .refuse || job.name == name || !format.has(.keysOfOneName)
+    }
+
     /// A new job takes its key, which is free.
     mutating func takeKey(_ key: String, for slot: Slot) {
         let board = slots[slot].board
-        guard case .time(let end)? = slots[slot].rare?.values.keyEnd else { return keys[board, key] = slot }
+        guard case .time(let end)? = slots[slot].rare?.values.keyEnd else {
+            keys[board, key] = slot
+            return
+        }
         slots[slot].keyIsFree = true
-        let (id, position) = (slots[slot].id, slots[slot].position)
+        let id = slots[slot].id
+        let position = slots[slot].position
         hold(TimedKey(board: board, position: position, job: id, end: end.milliseconds, key: key))
     }
 
@@ -93,16 +105,24 @@ extension BoardMachine {
         replaceDetails(of: slot, with: new.details)
         slots[slot].priority = new.priority
         if format.has(.freshReplacements) {
+            forgetConversation(from: 0, areAll: true, of: slot)
             slots[slot].failureCount = 0
             changeRare(of: slot) {
-                ($0.lastFailure, $0.lostClaims, $0.lastProgress, $0.traceparent) = (nil, 0, nil, new.traceparent)
+                $0.lastFailure = nil
+                $0.lostClaims = 0
+                $0.lastProgress = nil
+                $0.traceparent = new.traceparent
             }
-            changeExtras(of: slot) { ($0.turn, $0.checkpoint) = (nil, nil) }
+            changeExtras(of: slot) {
+                $0.turn = nil
+                $0.checkpoint = nil
+            }
             if slots[slot].workflow != nil || new.workflow != nil {
                 changeWorkflow(of: slot) { values in
                     values.steps = StepList()
+                    values.stepFailures = 0
                     values.hook = new.onTrash
-                    values.overcome = Setbacks()
+                    values.countsAtLastStep = FailureCounts()
                     values.needsRaces = false
                     values.errorRecording = .off
                     values.cancelledRun?.isReset = true

@@ -39,6 +39,7 @@ extension BoardMachine {
         case .consume(let credential, let result, let followUps):
             if let job = consumedBefore(credential, followUps) { return .noOp(.changed(job)) }
             let slot = try held(credential)
+            if slots[slot].extras != nil { try checkRoomForSuccessor(of: slot) }
             let steps = followUps.isEmpty ? [] : try plan(followUps, on: boardName(of: slot), leaving: slot)
             if !steps.isEmpty { try checkBytes(ofFollowUps: followUps, steps, leaving: slot) }
             return .consume(slot, result: result, followUps: followUps, steps)
@@ -81,7 +82,8 @@ extension BoardMachine {
 
         case .openSession(let key, let ttl): return try planSession(key, ttlMilliseconds: ttl, in: session)
         case .closeSession: return .closeSession(try sessionSlot(of: session))
-        case .openOwningSession(let key, let who, let ttl): return try planOwningSession(key, who: who, ttlMilliseconds: ttl)
+        case .openOwningSession(let key, let who, let ttl, let principal):
+            return try planOwningSession(key, who: who, ttlMilliseconds: ttl, principal: principal)
         case .closeOwningSession(let key):
             return owningSessions.slot(of: key).map { .closeOwningSession($0) } ?? .noOp(.sessionClosed)
         case .expireSession(let number):
@@ -150,6 +152,10 @@ extension BoardMachine {
 
         case .record(let recording): return .changed(record(recording, into: &events))
         case .signal(let slot, let signal, let wait): return .changed(deliver(signal, to: slot, wait: wait, into: &events))
+        case .send(let want, let signal, let slot, let wait): return send(want, signal, to: slot, wait: wait, into: &events)
+        case .emit(let slot, let want, let total, let opensGap): append(want, to: slot, total: total, opensGap: opensGap)
+        case .returnSignals(let slot, let unread): return .changed(returnSignals(unread, of: slot))
+        case .accept(let slot, let mark): return .changed(accept(slot, with: mark, into: &events))
         case .restoreSteps(let slot, let reset, let revives):
             return .changed(restore(slot, reset, revives: revives, into: &events))
         case .continueWith(let slot, let details, let unread, let recordsErrors):
@@ -179,7 +185,8 @@ extension BoardMachine {
         case .closeSession(let slot):
             closeSession(slot)
             return .other(.sessionClosed)
-        case .openOwningSession(let key, let who, let ttl): return .other(openOwningSession(key, who: who, ttlMilliseconds: ttl))
+        case .openOwningSession(let key, let who, let ttl, let principal):
+            return .other(openOwningSession(key, who: who, ttlMilliseconds: ttl, principal: principal))
         case .closeOwningSession(let slot): return .other(closeOwningSession(slot, events: &events))
         case .expireOwningSession(let slot): return .other(expireOwningSession(slot, events: &events))
         case .register(let entity, let slot): return .other(register(entity, in: slot))

@@ -8,7 +8,7 @@ extension BoardMachine {
         case known(Slot)
         /// The job is the same as an earlier one in this post, with this index.
         case same(Int)
-        /// The job that holds the key is gone.
+        /// The job that has the id, or holds the key, is no longer in memory.
         case gone
         /// Another job that holds the key gets the new details, or waits like the new one.
         case replace(Slot)
@@ -78,7 +78,7 @@ extension BoardMachine {
     package func knowsJobs(of command: Command) -> Bool {
         guard case .post(let name, let jobs) = command else { return false }
         let board = boards.indexes[name]
-        return jobs.allSatisfy { job in board.map { known(job, on: $0) != nil } ?? false }
+        return jobs.allSatisfy { job in job.earlierRun != nil || board.map { known(job, on: $0) != nil } ?? false }
     }
 
     func checkNotPaused(_ steps: [PostStep], _ jobs: [NewJob], on name: String) throws(JobboardError) {
@@ -111,7 +111,7 @@ extension BoardMachine {
         case .new, .replace, .delay, .amend: fatalError("a job has no answer before the post is carried out")
         case .known(let slot): return self.job(in: slot).withoutSteps
         case .same(let index): return earlier[index]
-        case .gone: return goneHolder(of: job.key, on: board)
+        case .gone: return goneJob(for: job, on: board)
         }
     }
 
@@ -147,6 +147,10 @@ extension BoardMachine {
                     throw JobboardError(
                         .duplicate, "\(Self.which(index, of: jobs.count))its key is that of job \(earlier + 1) of the same post")
                 }
+                guard mayMerge(job, intoJobNamed: jobs[earlier].name) else {
+                    let values = [Self.which(index, of: jobs.count), "\(earlier + 1) of the same post", jobs[earlier].name]
+                    throw StoredRefusal(.keyOfOtherName, values).error
+                }
                 step = job.onConflict == .same ? .same(earlier) : .amend(earlier, jobs[earlier].id)
             }
             if step.isNew, let key { seenKeys[key] = index }
@@ -167,7 +171,8 @@ extension BoardMachine {
         var grown: [Slot: Int] = [:]
         for (step, job) in zip(steps, jobs) {
             switch step {
-            case .new, .gone: sizes.append(job.answerBytes(on: name))
+            case .new: sizes.append(job.answerBytes(on: name))
+            case .gone: sizes.append(job.answerBytes(on: name) + Int(job.earlierRun?.completion?.resultBytes ?? 0))
             case .same(let earlier): sizes.append(sizes[earlier])
             case .amend(let earlier, _): sizes.append(sizes[earlier] + job.answerBytes(on: name))
             case .known(let slot), .delay(let slot):
@@ -195,6 +200,10 @@ extension BoardMachine {
             guard slots[slot].content == job.content(on: name) else { throw Self.otherContent(job, index, of: count) }
             return .known(slot)
         }
+        if let run = job.earlierRun, earlierJob(for: job, on: name) != nil {
+            guard !run.hasOtherContent else { throw Self.otherContent(job, index, of: count) }
+            return .gone
+        }
         guard let key = job.key else { return .new }
         if let board, let holder = holder(of: key, on: board, leaving: leaving) {
             return try resolve(job, against: holder, Self.which(index, of: count))
@@ -204,7 +213,8 @@ extension BoardMachine {
                 .invalidArgument, "\(Self.which(index, of: count))the key would be free already, since key_until is \(end)")
         }
         // Leaves room for a whole post.
-        let (most, own) = (limits.timedKeys - limits.postJobs + 1, board.map { boards[$0].timedKeys } ?? 0)
+        let most = limits.timedKeys - limits.postJobs + 1
+        let own = board.map { boards[$0].timedKeys } ?? 0
         guard !job.hasTimedKey || hasShare(of: most, all: timedKeys.count, own: own, adding: 1) else {
             throw JobboardError(.overloaded, "\(timedKeys.count) keys are held until a certain time, which is nearly the limit")
         }
@@ -247,7 +257,10 @@ extension BoardMachine {
         if let caller {
             rare = RareFields.changing(rare) { values in
                 values.extras = JobExtras.changing(values.extras) {
-                    $0.workflow = JobWorkflow.changing($0.workflow) { ($0.caller, $0.rank) = (caller, rank) }
+                    $0.workflow = JobWorkflow.changing($0.workflow) {
+                        $0.caller = caller
+                        $0.rank = rank
+                    }
                 }
             }
         }
@@ -273,8 +286,8 @@ extension BoardMachine {
     {
         var values = new.rareFields(at: now)
         if new.extras != nil || poster != nil { values.extras = extras(of: new, on: board, poster: poster, holders) }
-        // Under the old formats, dependencies that are met already leave nothing behind.
-        return (new.extras != nil || new.options == nil) && values == RareFields.Values() ? nil : RareFields(values)
+        // Some options leave nothing behind, and a snapshot can't tell empty fields from none.
+        return values == RareFields.Values() ? nil : RareFields(values)
     }
 }
 
@@ -298,9 +311,11 @@ extension NewJob {
         values.notBefore = moment(at: now)
         values.expiresOn = expiry(at: now)
         values.leaseMilliseconds = leaseMilliseconds
-        (values.maxFailures, values.isMaxFailuresDefault) = (failureLimit, isMaxFailuresDefault)
+        values.maxFailures = failureLimit
+        values.isMaxFailuresDefault = isMaxFailuresDefault
         values.maxLostClaims = lostClaimLimit
-        (values.tags, values.traceparent) = (tags, traceparent)
+        values.tags = tags
+        values.traceparent = traceparent
         return values
     }
 }

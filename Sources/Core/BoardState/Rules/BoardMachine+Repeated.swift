@@ -65,7 +65,8 @@ extension BoardMachine {
         let table = idempotencyKeys[isAutomatic: isKeptApart(request.key)]
         if table.hasCapacity(jobs: jobs, each: each, at: now, limits) { return true }
         let own = table.bytesByBoard[shareholder(of: request)] ?? 0
-        let (all, bytes) = (table.count, StateCost.idempotencyKey + max(0, jobs - 1) * each)
+        let all = table.count
+        let bytes = StateCost.idempotencyKey + max(0, jobs - 1) * each
         return hasShare(of: limits.idempotencyBytes, all: table.bytes, own: own, adding: bytes)
             && hasShare(of: limits.idempotencyKeys, all: all, own: own / StateCost.idempotencyKey, adding: 1)
     }

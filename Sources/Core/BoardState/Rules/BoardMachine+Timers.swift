@@ -82,7 +82,7 @@ extension BoardMachine {
     /// Removes the timer of an unclaimed job that is not ready.
     @inline(__always)
     mutating func disarmDelay(_ slot: Slot) {
-        if let end = slots[slot].notBefore, !slots[slot].isHeldBack { timers.remove(timer(.delay, end, of: slot)) }
+        if let end = slots[slot].notBefore, !slots[slot].isBlocked { timers.remove(timer(.delay, end, of: slot)) }
     }
 
     /// Arms the timer of a job that has an expiry time.

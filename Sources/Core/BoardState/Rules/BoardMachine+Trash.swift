@@ -27,7 +27,7 @@ extension BoardMachine {
         return slot
     }
 
-    /// A job that is in the trash already stays there, also when its dependency is restored.
+    /// A job that is in the trash already stays there, also when its dependency is restored, or many jobs are.
     mutating func cancel(_ slot: Slot, into events: inout [JobEvent]) -> Job {
         guard slots[slot].state == .trashed else { return trashUnderOwner(slot, because: Self.cancelled, into: &events) }
         if followsDependency(slot) {
@@ -35,6 +35,7 @@ extension BoardMachine {
             changeRare(of: slot) { $0.lastFailure = Self.cancelled }
             emit(.changed, slot, failure: Self.cancelled, into: &events)
         }
+        if slots[slot].lastFailure != Self.cancelled, format.has(.carefulRestores) { set(.isCancelled, true, of: slot) }
         return job(in: slot).withoutBody
     }
 
@@ -45,7 +46,8 @@ extension BoardMachine {
     }
 
     mutating func trashClaimed(_ slot: Slot, because reason: String?, into events: inout [JobEvent]) -> Job {
-        let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
+        let owner = slots.owner(of: slot)
+        let fence = slots[slot].fence
         if slots[slot].workflow != nil { markUnhandled(of: slot, namedIn: reason) }
         endClaim(slot, to: .trashed)
         moveToTrash(slot, because: reason)
@@ -100,12 +102,17 @@ extension BoardMachine {
     /// Puts the job back at its old place, claimable as soon as its dependencies allow. It may fail and lose claims as often as
     /// a new job, and no longer expires.
     mutating func restore(_ slot: Slot, into events: inout [JobEvent]) -> Job {
+        knownRuns.below?.removeAll()
         move(slot, from: .trashed, to: .unclaimed)
         slots.release(slot, to: .unclaimed, at: now)
         countBytes(of: slot, 1)
         slots[slot].failureCount = 0
         if slots[slot].rare != nil {
-            changeRare(of: slot) { ($0.notBefore, $0.expiresOn, $0.lostClaims) = (nil, nil, 0) }
+            changeRare(of: slot) {
+                $0.notBefore = nil
+                $0.expiresOn = nil
+                $0.lostClaims = 0
+            }
             if slots[slot].extras != nil { restoreExtras(of: slot) }
         }
         takeKeyAgain(slot)
@@ -120,7 +127,8 @@ extension BoardMachine {
     private mutating func restoreExtras(of slot: Slot) {
         let hadLostPins = slots[slot].has(.hasLostPins)
         changeExtras(of: slot) { [lastPosition] values in
-            (values.turn, values.marks) = (nil, [])
+            values.turn = nil
+            values.marks = []
             values.parents?.batch?.restoredAt = lastPosition
         }
         if hadLostPins { movePins(of: slot, from: nil, to: .unclaimed) }
@@ -138,9 +146,11 @@ extension BoardMachine {
     /// `byID`: the user has named it; see `bury`.
     mutating func purge(_ slot: Slot, byID: Bool = false, into events: inout [JobEvent]) -> Job {
         var job = self.job(in: slot).withoutBody
-        (job.owner, job.fence) = (nil, nil)
+        job.owner = nil
+        job.fence = nil
         let remembered = job.state == .complete ? slots.completedEntry(slot) : nil
         if format.has(.parents) { bury(slot, byID: byID) }
+        if format.has(.conversations) { deleteConversations(of: slot) }
         emit(.purged, slot, into: &events)
         if let remembered {
             forgetRemembered(remembered)

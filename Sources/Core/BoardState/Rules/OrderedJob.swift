@@ -5,7 +5,8 @@ struct OrderedJob: Sendable, Comparable {
     let slot: Slot
 
     init(position: UInt64, slot: Slot) {
-        (high, low) = (UInt32(truncatingIfNeeded: position >> 32), UInt32(truncatingIfNeeded: position))
+        high = UInt32(truncatingIfNeeded: position >> 32)
+        low = UInt32(truncatingIfNeeded: position)
         self.slot = slot
     }
 

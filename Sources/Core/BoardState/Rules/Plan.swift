@@ -33,6 +33,11 @@ enum Plan {
     // Workflows
     indirect case record(BoardMachine.Recording)
     indirect case signal(Slot, JobSignal, wait: Int?)
+    /// Without a slot, its post adds the job.
+    indirect case send(SignalRequest, JobSignal, to: Slot?, wait: Int?)
+    indirect case emit(Slot, EmitRequest, total: UInt64, opensGap: Bool)
+    indirect case returnSignals(Slot, unread: [String])
+    indirect case accept(Slot, NewStep)
     case restoreSteps(Slot, StepReset, revives: Bool)
     case continueWith(Slot, details: [UInt8], unread: [String], recordsErrors: Bool)
     case windUp(Slot, [NewStep], hasEnded: Bool, result: [UInt8]?)
@@ -59,7 +64,7 @@ enum Plan {
     /// A session with that key exists. Like a no-op, this changes only the session's state.
     case renewSession(SessionSlot)
     case closeSession(SessionSlot)
-    case openOwningSession(SessionKey, who: String, ttlMilliseconds: UInt32)
+    case openOwningSession(SessionKey, who: String, ttlMilliseconds: UInt32, principal: UInt64)
     case closeOwningSession(OwningSlot)
     case expireOwningSession(OwningSlot)
     indirect case register(NewEntity, OwningSlot)

@@ -39,7 +39,9 @@ struct RetentionBounds {
     let allBytes: Int
 
     init(_ limits: BoardLimits) {
-        (count, bytes, allBytes) = (limits.sessionWindow, limits.sessionBytes, limits.retainedBytes)
+        count = limits.sessionWindow
+        bytes = limits.sessionBytes
+        allBytes = limits.retainedBytes
     }
 }
 

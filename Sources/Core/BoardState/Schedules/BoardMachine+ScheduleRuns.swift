@@ -16,14 +16,22 @@ extension BoardMachine {
     mutating func apply(_ step: ScheduleStep, to key: BoardKey, into events: inout [JobEvent]) {
         if !step.runs.isEmpty, let status = schedules[key] { supersedeFailingRun(of: status, key, into: &events) }
         guard var status = schedules[key] else { return }
-        var (refused, skipped, refusal) = (0 as UInt64, 0 as UInt64, "")
+        var refused = 0 as UInt64
+        var skipped = 0 as UInt64
+        var refusal = ""
         for time in step.runs {
             do throws(JobboardError) {
                 let job = try run(of: status, key, at: time, seed: 0)
                 _ = insert(job, on: key.board, events: &events)
-                (status.runs, status.lastRun) = (status.runs &+ 1, time)
+                status.runs = status.runs &+ 1
+                status.lastRun = time
             } catch {
-                if error.code == .duplicate { skipped += 1 } else { (refused, refusal) = (refused + 1, error.message) }
+                if error.code == .duplicate {
+                    skipped += 1
+                } else {
+                    refused = refused + 1
+                    refusal = error.message
+                }
             }
         }
         for (count, why) in [(UInt64(step.missed), "too late"), (refused, refusal), (skipped, "an earlier job has not ended")] {
@@ -33,7 +41,8 @@ extension BoardMachine {
         }
         status.missed &+= UInt64(step.missed) + refused
         status.skipped &+= skipped
-        (status.due, status.isPlanned) = (step.next, true)
+        status.due = step.next
+        status.isPlanned = true
         schedules[key] = status
     }
 
@@ -79,7 +88,8 @@ extension BoardMachine {
     private func run(of status: ScheduleStatus, _ key: BoardKey, at time: JobTimestamp, seed: UInt64) throws(JobboardError)
         -> NewJob
     {
-        let (schedule, board) = (status.schedule, boards[key.board].name)
+        let schedule = status.schedule
+        let board = boards[key.board].name
         var job = schedule.job
         let digest = ContentDigest(of: Array("\(board) \(schedule.name) \(status.revision) \(time.milliseconds) \(seed)".utf8))
         job.id = JobID(derivedFrom: digest)
@@ -89,12 +99,16 @@ extension BoardMachine {
             // The job must not expire before it can be claimed.
             job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + jitter }
         }
-        job.extras = JobExtras.changing(job.extras) { ($0.schedule, $0.scheduledFor) = (schedule.name, time) }
+        job.extras = JobExtras.changing(job.extras) {
+            $0.schedule = schedule.name
+            $0.scheduledFor = time
+        }
         if schedule.overlap != .allow, let live = schedules.live[key], let earlier = live.first(.normal) {
             guard schedule.overlap == .queueOne, live.count == 1 else {
                 throw JobboardError(.duplicate, "job \(slots[earlier.slot].id) of schedule \(schedule.name) has not ended")
             }
-            (job.after, job.afterFailed) = ([slots[earlier.slot].id], .run)
+            job.after = [slots[earlier.slot].id]
+            job.afterFailed = .run
         }
         guard try plan([job], on: board, leaving: nil)[0].isNew else {
             throw JobboardError(.duplicate, "another job has the key of schedule \(schedule.name)")

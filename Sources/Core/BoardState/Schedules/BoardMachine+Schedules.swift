@@ -45,7 +45,10 @@ extension BoardMachine {
         emit(.changed, ofBoard: key.board, reason: "schedule \(key.key) \(verb)", into: &events)
         var status = status
         status.revision = lastPosition
-        if restarts { (status.due, status.isPlanned) = (now.adding(milliseconds: 1), false) }
+        if restarts {
+            status.due = now.adding(milliseconds: 1)
+            status.isPlanned = false
+        }
         schedules[key] = status
     }
 
@@ -67,7 +70,8 @@ extension BoardMachine {
     }
 
     package func schedules(on board: String, from name: String, limit: Int) -> SchedulesPage {
-        var (found, bytes) = ([ScheduleStatus](), 0)
+        var found = [ScheduleStatus]()
+        var bytes = 0
         for entry in schedules.names.on(boards.indexes[board] ?? .nowhere, from: name) {
             guard found.count < limit, bytes < limits.pageBytes else {
                 return SchedulesPage(schedules: found, cursor: entry.name)

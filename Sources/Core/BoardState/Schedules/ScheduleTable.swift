@@ -26,7 +26,8 @@ struct ScheduleTable: Sendable {
     subscript(key: BoardKey) -> ScheduleStatus? {
         get { records[key] }
         set {
-            let (old, name) = (records[key], SortedName(board: key.board, name: key.key))
+            let old = records[key]
+            let name = SortedName(board: key.board, name: key.key)
             if let old, !old.isPaused { order.remove(Due(time: old.due, revision: old.revision, key: key)) }
             if let new = newValue, !new.isPaused { order.insert(Due(time: new.due, revision: new.revision, key: key)) }
             if old == nil, newValue != nil { names.insert(name) }

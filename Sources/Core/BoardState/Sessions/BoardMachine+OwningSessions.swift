@@ -37,18 +37,22 @@ extension BoardMachine {
     }
 
     /// A session with this key may exist already. Throws `overloaded`.
-    func planOwningSession(_ key: SessionKey, who: String, ttlMilliseconds: UInt32) throws(JobboardError) -> Plan {
+    func planOwningSession(
+        _ key: SessionKey, who: String, ttlMilliseconds: UInt32, principal: UInt64
+    ) throws(JobboardError) -> Plan {
         if let slot = owningSessions.slot(of: key) { return .noOp(.sessionOpened(owningSessions[slot].number)) }
         guard owningSessions.count < limits.owningSessions else {
             throw JobboardError(.overloaded, "\(owningSessions.count) sessions own claims, which is the limit; try again later")
         }
-        return .openOwningSession(key, who: who, ttlMilliseconds: ttlMilliseconds)
+        return .openOwningSession(key, who: who, ttlMilliseconds: ttlMilliseconds, principal: principal)
     }
 
-    mutating func openOwningSession(_ key: SessionKey, who: String, ttlMilliseconds: UInt32) -> Outcome {
+    mutating func openOwningSession(_ key: SessionKey, who: String, ttlMilliseconds: UInt32, principal: UInt64) -> Outcome {
         sessions.lastID += 1
         owningSessions.add(
-            OwningSession(number: sessions.lastID, key: key, who: who, ttlMilliseconds: ttlMilliseconds, openedOn: now))
+            OwningSession(
+                number: sessions.lastID, key: key, who: who, ttlMilliseconds: ttlMilliseconds, openedOn: now,
+                principal: principal))
         return .sessionOpened(sessions.lastID)
     }
 
@@ -82,7 +86,8 @@ extension BoardMachine {
     }
 
     mutating func register(_ new: NewEntity, in slot: OwningSlot) -> Outcome {
-        let (number, who) = (owningSessions[slot].number, owningSessions[slot].who)
+        let number = owningSessions[slot].number
+        let who = owningSessions[slot].who
         owningSessions.register(Entity(new, session: number, worker: who, registeredOn: now), in: slot)
         return .sessionOpened(number)
     }
@@ -95,6 +100,7 @@ extension BoardMachine {
         package let number: UInt64
         package let ttlMilliseconds: UInt32
         package let claims: Int
+        package let principal: UInt64
     }
 
     /// The number of sessions that own claims or can.
@@ -110,7 +116,9 @@ extension BoardMachine {
     package func liveSession(in slot: Int) -> LiveSession? {
         let session = owningSessions[OwningSlot(slot)]
         guard session.number > 0 else { return nil }
-        return LiveSession(number: session.number, ttlMilliseconds: session.ttlMilliseconds, claims: session.claims.count)
+        return LiveSession(
+            number: session.number, ttlMilliseconds: session.ttlMilliseconds, claims: session.claims.count,
+            principal: session.principal)
     }
 
     /// The fences of the claims that the session in a slot owns, in order.

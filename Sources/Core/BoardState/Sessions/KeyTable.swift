@@ -7,7 +7,7 @@ struct KeyTable: Sendable {
     private var numbers = SplitDictionary<IdempotencyKey.Name, Int>()
     /// The accounted size of all entries.
     private(set) var bytes = 0
-    /// The same by `SavedKey.board`.
+    /// The accounted size of the entries, by `SavedKey.board`.
     private(set) var bytesByBoard: [UInt32: Int] = [:]
 
     var count: Int { entries.count }
@@ -28,7 +28,9 @@ struct KeyTable: Sendable {
             guard next < entries.end else { return false }
             let entry = entries[next]
             guard entry.applied.adding(milliseconds: limits.idempotencyMilliseconds.lowerBound) <= now else { return false }
-            (left, bytes, next) = (left - 1, bytes - entry.cost, next + 1)
+            left = left - 1
+            bytes = bytes - entry.cost
+            next = next + 1
         }
         return true
     }
@@ -73,13 +75,15 @@ struct KeyTable: Sendable {
     func check(at now: JobTimestamp, most: (keys: Int, bytes: Int)) throws(BrokenInvariant) {
         try require(numbers.count == count, "idempotency keys and their index differ in number")
         try require(count <= most.keys && bytes <= most.bytes, "too many idempotency keys are kept")
-        var (sum, last) = (0, JobTimestamp(milliseconds: .min))
+        var sum = 0
+        var last = JobTimestamp(milliseconds: .min)
         for number in entries.start..<entries.end {
             let entry = entries[number]
             try require(numbers[entry.name] == number, "an idempotency key is not found")
             try require(entry.applied >= last && entry.applied <= now, "an idempotency key is out of order")
             try require(!entry.outcome.isRefusal, "an idempotency key is kept for a refusal")
-            (sum, last) = (sum + entry.cost, entry.applied)
+            sum = sum + entry.cost
+            last = entry.applied
         }
         try require(sum == bytes, "the bytes of the idempotency keys differ from a recount")
     }

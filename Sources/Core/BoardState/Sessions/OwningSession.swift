@@ -16,6 +16,8 @@ struct OwningSession: Sendable {
     var who: String
     var ttlMilliseconds: UInt32
     var openedOn: JobTimestamp
+    /// A hash of who opened it; 0 if that is not known.
+    var principal: UInt64
     /// By fence, which is the order in which they were made.
     private(set) var claims: [Claim] = []
     /// By kind and name.
@@ -24,12 +26,13 @@ struct OwningSession: Sendable {
     static let vacant = OwningSession(
         number: 0, key: SessionKey(high: 0, low: 0), who: "", ttlMilliseconds: 0, openedOn: JobTimestamp(milliseconds: 0))
 
-    init(number: UInt64, key: SessionKey, who: String, ttlMilliseconds: UInt32, openedOn: JobTimestamp) {
+    init(number: UInt64, key: SessionKey, who: String, ttlMilliseconds: UInt32, openedOn: JobTimestamp, principal: UInt64 = 0) {
         self.number = number
         self.key = key
         self.who = who
         self.ttlMilliseconds = ttlMilliseconds
         self.openedOn = openedOn
+        self.principal = principal
     }
 
     mutating func add(_ claim: Claim) { claims.insert(claim, at: offset(of: claim.fence)) }
@@ -45,7 +48,8 @@ struct OwningSession: Sendable {
     /// Where a claim with this fence is, or belongs: mostly at the end.
     private func offset(of fence: UInt64) -> Int {
         guard let last = claims.last, last.fence >= fence else { return claims.count }
-        var (low, high) = (0, claims.count)
+        var low = 0
+        var high = claims.count
         while low < high {
             let middle = (low + high) / 2
             if claims[middle].fence < fence { low = middle + 1 } else { high = middle }
@@ -59,7 +63,8 @@ struct OwningSession: Sendable {
 
     /// Adds an entity, in place of one of the same kind and name.
     mutating func add(_ entity: Entity) {
-        let (kind, name) = (entity.content.kind, entity.content.name)
+        let kind = entity.content.kind
+        let name = entity.content.name
         entities.removeAll { $0.content.kind == kind && $0.content.name == name }
         let offset = entities.firstIndex { (kind, name) < ($0.content.kind, $0.content.name) } ?? entities.count
         entities.insert(entity, at: offset)

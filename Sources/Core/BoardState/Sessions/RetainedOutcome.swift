@@ -130,7 +130,8 @@ extension Job {
         self.init(
             id: id, board: board, name: "", details: [], priority: .normal, createdOn: unknown, position: position,
             state: state, lastModified: unknown)
-        (isPartial, isGone) = (true, true)
+        isPartial = true
+        isGone = true
     }
 
     /// Restores the job's fields as of this claim.
@@ -163,7 +164,11 @@ extension Job {
         if extras != nil { dropCheckpointAndSteps() }
         if onTrash != nil { changeWorkflow { $0.hook = nil } }
         guard let rare = rare?.values, rare.result != nil || rare.followUps != nil || rare.movedResultBytes > 0 else { return }
-        changeRare { ($0.result, $0.followUps, $0.movedResultBytes) = (nil, nil, 0) }
+        changeRare {
+            $0.result = nil
+            $0.followUps = nil
+            $0.movedResultBytes = 0
+        }
     }
 }
 

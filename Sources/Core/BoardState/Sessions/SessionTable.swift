@@ -130,7 +130,8 @@ struct SessionTable: Sendable {
 
     /// Updates the session's class after the size of its outcomes has changed.
     private mutating func reclassify(_ slot: SessionSlot) {
-        let (old, new) = (slots[slot.offset].retentionClass, RetentionOrder.class(of: slots[slot.offset].kept.bytes))
+        let old = slots[slot.offset].retentionClass
+        let new = RetentionOrder.class(of: slots[slot.offset].kept.bytes)
         slots[slot.offset].retentionClass = new
         retention.move(slots[slot.offset].id, from: old, to: new)
     }
@@ -167,7 +168,8 @@ struct SessionTable: Sendable {
     }
 
     private mutating func unlink(_ slot: SessionSlot) {
-        let (older, newer) = (neighbours[slot.offset].older, neighbours[slot.offset].newer)
+        let older = neighbours[slot.offset].older
+        let newer = neighbours[slot.offset].newer
         if older != .nowhere { neighbours[older.offset].newer = newer } else { oldest = newer }
         if newer != .nowhere { neighbours[newer.offset].older = older } else { setNewest(older) }
     }

@@ -1,6 +1,6 @@
 extension BoardMachine {
     /// The highest position or fence that was given.
-    package var highestCounter: UInt64 { max(lastPosition, lastFence) }
+    package var highestCounter: UInt64 { max(lastPosition, lastFence, conversations.counters.last) }
 
     /// The last fence that was given.
     package var highestFence: UInt64 { lastFence }
@@ -26,6 +26,7 @@ extension BoardMachine {
         archive = plans
         lastPosition = generation
         lastFence = generation
+        if format.has(.conversations) { conversations.counters.last = generation }
         if storesFinished, firsts.isEmpty { deletions.storedAfter = generation }
         for slot in sessions.byLastUse { closeSession(slot) }
         for var operation in bulk.all where operation.isRunning {

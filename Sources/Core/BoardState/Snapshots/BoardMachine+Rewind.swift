@@ -6,7 +6,8 @@ extension BoardMachine {
         precondition(time.milliseconds > 0 && time < now, "log time can't go back from \(now) to \(time)")
         let rewind = TimeRewind(wrong: now, right: time)
         var counters = savedCounters
-        (counters.now, counters.sessionsEndFrom) = (time, rewind.moved(counters.sessionsEndFrom))
+        counters.now = time
+        counters.sessionsEndFrom = rewind.moved(counters.sessionsEndFrom)
         var restorer = try BoardRestorer(limits: limits, counters: counters, format: format)
         try save { part throws(BrokenInvariant) in
             if let moved = rewind.moved(part) { try restorer.add(moved) }

@@ -34,6 +34,9 @@ extension BoardMachine {
         try saveSessions(to: sink)
         try sink(.section(.keys, count: idempotencyKeys.count))
         for offset in 0..<idempotencyKeys.count { try sink(.key(idempotencyKeys[offset])) }
+        let parts = savedConversations
+        try sink(.section(.conversations, count: parts.count))
+        for part in parts { try sink(.conversation(part)) }
     }
 
     private func save<Failure>(_ index: BoardIndex, to sink: Sink<Failure>) throws(Failure) {
@@ -44,7 +47,9 @@ extension BoardMachine {
         if let values = board.policy?.values {
             var policy = SavedPolicy(
                 pauses: values.pauses, settings: values.settings, hasOwnMemory: values.hasOwnMemory, position: values.position)
-            (policy.memoryEnd, policy.sweep, policy.groups) = (board.cleanup.memoryEnd, board.cleanup.sweep, values.groups)
+            policy.memoryEnd = board.cleanup.memoryEnd
+            policy.sweep = board.cleanup.sweep
+            policy.groups = values.groups
             saved.policy = policy
         }
         try sink(.board(saved))
@@ -61,7 +66,7 @@ extension BoardMachine {
             let session = owningSessions[slot]
             let saved = SavedOwningSession(
                 number: session.number, key: session.key, who: session.who, ttlMilliseconds: session.ttlMilliseconds,
-                openedOn: session.openedOn)
+                openedOn: session.openedOn, principal: session.principal)
             try sink(.owningSession(saved, entities: session.entities.count))
             for entity in session.entities {
                 try sink(.entity(SavedEntity(content: entity.content, registeredOn: entity.registeredOn)))

@@ -10,13 +10,14 @@ extension BoardRestorer {
         try require(saved.number > lastOwningSession, "session \(saved.number) is out of order")
         try require(saved.number <= machine.sessions.lastID, "session \(saved.number) was never opened")
         try require(machine.owningSessions.slot(of: saved.key) == nil, "two sessions have one key")
-        let command = Command.openOwningSession(saved.key, who: saved.who, ttlMilliseconds: saved.ttlMilliseconds)
+        let command = Command.openOwningSession(
+            saved.key, who: saved.who, ttlMilliseconds: saved.ttlMilliseconds, principal: saved.principal)
         if let error = machine.validator.validate(command) { throw BrokenInvariant(error.message) }
         lastOwningSession = saved.number
         machine.owningSessions.add(
             OwningSession(
                 number: saved.number, key: saved.key, who: saved.who, ttlMilliseconds: saved.ttlMilliseconds,
-                openedOn: saved.openedOn))
+                openedOn: saved.openedOn, principal: saved.principal))
         try requireWithinCount()
     }
 

@@ -3,12 +3,19 @@ import Primitives
 extension BoardRestorer {
     /// Checks what format 4 has added to the extras of a job, before the job is added to any index.
     func checkWorkflow(of saved: SavedJob) throws(BrokenInvariant) {
-        let (job, limits) = (saved.job, machine.limits)
+        let job = saved.job
+        let limits = machine.limits
         let isAside = job.extras?.values.marks.contains(.isSetAside) == true
         let isIdle = job.state == .unclaimed && !saved.isReady
         guard let values = job.workflow?.values else { return try require(!isAside, "\(job.id) is set aside without steps") }
         try require(machine.format.has(.workflows), "\(job.id) is of a later format")
-        try require(values.entryCount <= limits.steps && values.entryBytes <= limits.stepBytes, "\(job.id) has too many steps")
+        // Signals that have come back to the inbox count beside their steps.
+        let returned = machine.format.has(.conversations) ? min(values.inbox.count, limits.stepsAtOnce) : 0
+        // A new job gets its first signal, and a successor its copy of the post, whatever their sizes.
+        let first = values.inbox.first.flatMap { $0.origin.hasStartedJob ? $0.byteCount : nil }
+        let unchecked = (first ?? 0) + (values.lastPost?.templateBytes ?? 0)
+        let bytes = values.entryBytes - unchecked - returned * (StateCost.step + limits.nameBytes)
+        try require(values.entryCount - returned <= limits.steps && bytes <= limits.stepBytes, "\(job.id) has too many steps")
         // A job that continues gets its unread signals back.
         let maxSignals = machine.format.has(.races) ? limits.steps : limits.inboxSignals
         let isBounded = values.steps.open.count <= limits.stepsAtOnce && values.inbox.count <= maxSignals
@@ -28,14 +35,17 @@ extension BoardRestorer {
             let isEarlier = caller.link.position >= 1 && caller.link.position < job.position
             try require(isEarlier && caller.lead <= JobCaller.longestLead, "\(job.id) has an impossible caller")
         }
+        try checkFormatSeven(of: job, values)
         guard let hook = values.hook else { return }
         try Self.accept { [machine] () throws(JobboardError) in try machine.validator.check(hook: hook) }
     }
 
     private func checkFormatFive(of job: Job, _ values: JobWorkflow.Values) throws(BrokenInvariant) {
-        let (limits, undone) = (machine.limits, values.undone ?? [])
+        let limits = machine.limits
+        let undone = values.undone ?? []
         let isRanked = values.rank <= (job.state == .complete ? 0 : JobRecord.highestRank)
-        let isCounted = values.overcome.failures <= job.failureCount && values.overcome.lostClaims <= job.lostClaimCount
+        let isCounted =
+            values.countsAtLastStep.failures <= job.failureCount && values.countsAtLastStep.lostClaims <= job.lostClaimCount
         try require(isRanked && isCounted, "\(job.id) has an impossible rank, or has overcome more than went wrong")
         let racesFit = values.steps.enumerated().allSatisfy { Int($0.element.race) <= $0.offset + 1 }
         let copyFits = undone.count <= limits.steps && values.undoneBytes <= limits.undoBytes && undone.allSatisfy(isPossible)
@@ -50,6 +60,20 @@ extension BoardRestorer {
         guard let run = values.cancelledRun else { return }
         let isPossible = run.owner.utf8.count <= limits.nameBytes && run.until.milliseconds < .max
         try require(isIdle && isPossible && machine.format.has(.cancelledRuns), "\(job.id) has an impossible cancelled run")
+    }
+
+    private func checkFormatSeven(of job: Job, _ values: JobWorkflow.Values) throws(BrokenInvariant) {
+        let origins = values.steps.map(\.origin) + values.inbox.map(\.origin)
+        let posts = values.inbox.compactMap(\.post) + [values.lastPost].compactMap(\.self)
+        let isOld = origins.allSatisfy(\.isPlain) && posts.isEmpty && values.stepFailures == 0 && values.startingSignals == 0
+        guard !isOld else { return }
+        try require(machine.format.has(.conversations), "\(job.id) is of a later format")
+        let havePosts = values.lastPost != nil || values.inbox.allSatisfy { $0.origin.isPosted == ($0.post != nil) }
+        try require(havePosts, "\(job.id) has a signal that lacks its post")
+        try Self.accept { [machine] () throws(JobboardError) in
+            for post in posts { try machine.validator.check(postWithSignal: post) }
+            for case let id? in origins.map(\.request) { try machine.validator.check(request: id) }
+        }
     }
 
     private func isPossible(_ step: JobStep) -> Bool {
@@ -88,7 +112,8 @@ extension TimeRewind {
 
     private func moved(_ old: JobStep) -> JobStep {
         var step = old
-        (step.startedOn, step.endedOn) = (moved(old.startedOn), old.endedOn.map { moved($0) })
+        step.startedOn = moved(old.startedOn)
+        step.endedOn = old.endedOn.map { moved($0) }
         if old.startedOn > right { step.until = old.until.map { moved($0) } }
         return step
     }

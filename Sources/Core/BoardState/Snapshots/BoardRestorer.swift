@@ -21,7 +21,10 @@ package struct BoardRestorer: Sendable {
     private var lastShared: UInt64 = 0
     /// Where the last complete job is remembered, in the required order: shared, each board's own, each board's pinned.
     private var lastMemory: (kind: UInt8, board: UInt32) = (0, 0)
-    /// Of the parts of the flow, in the order in which they were added.
+    /// The last output and request, and the places of all in the order of forgetting.
+    var lastConversation: (job: UInt64, request: RequestKey?) = (0, nil)
+    var conversationStamps: Set<UInt64> = []
+    /// A hash of the parts of the flow, in the order in which they were added.
     var flowHash = Mixer()
     /// The accounted size of the whole state according to the snapshot. Larger states are refused.
     let accountedBytes: Int
@@ -83,7 +86,9 @@ package struct BoardRestorer: Sendable {
 
     private mutating func restore(_ saved: SavedPolicy, of board: BoardIndex) throws(BrokenInvariant) {
         var values = BoardPolicy.Values(position: saved.position)
-        (values.pauses, values.settings, values.hasOwnMemory) = (saved.pauses, saved.settings, saved.hasOwnMemory)
+        values.pauses = saved.pauses
+        values.settings = saved.settings
+        values.hasOwnMemory = saved.hasOwnMemory
         values.groups = saved.groups
         try require(!values.isEmpty, "a board has a policy that says nothing")
         try require(machine.boards.policies.boards < machine.limits.boardsWithPolicy, "too many boards have a policy")
@@ -190,7 +195,7 @@ package struct BoardRestorer: Sendable {
             machine.becomeReady(slot)
         } else if machine.slots[slot].has(.isSetAside) {
             machine.listAside(slot, true)
-        } else if !machine.slots[slot].isHeldBack {
+        } else if !machine.slots[slot].isBlocked {
             guard let moment = job.notBefore else { throw BrokenInvariant("\(job.id) is delayed without a time") }
             try start(.delay, moment, slot)
         }
@@ -216,7 +221,8 @@ package struct BoardRestorer: Sendable {
         machine.boards[board].remembered += 1
         machine.lanes[machine.lane(of: slot)].complete.insert(machine.ordered(slot))
         machine.parentIndex.insert(machine.slots[slot], in: slot)
-        let (entry, isPinned) = (machine.slots.completedEntry(slot), machine.slots[slot].has(.isPinned))
+        let entry = machine.slots.completedEntry(slot)
+        let isPinned = machine.slots[slot].has(.isPinned)
         let isShared = !isPinned && !machine.boards[board].completed.isOwn
         let last = (isPinned ? machine.boards[board].pinned : machine.boards[board].completed).entries.last?.consumed
         let memory: (UInt8, UInt32) = isShared ? (0, 0) : (isPinned ? 2 : 1, saved.board)

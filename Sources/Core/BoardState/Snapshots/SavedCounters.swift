@@ -154,13 +154,18 @@ package struct SavedOwningSession: Sendable, Equatable {
     package var who: String
     package var ttlMilliseconds: UInt32
     package var openedOn: JobTimestamp
+    /// A hash of who opened it; 0 if that is not known.
+    package var principal: UInt64
 
-    package init(number: UInt64, key: SessionKey, who: String, ttlMilliseconds: UInt32, openedOn: JobTimestamp) {
+    package init(
+        number: UInt64, key: SessionKey, who: String, ttlMilliseconds: UInt32, openedOn: JobTimestamp, principal: UInt64 = 0
+    ) {
         self.number = number
         self.key = key
         self.who = who
         self.ttlMilliseconds = ttlMilliseconds
         self.openedOn = openedOn
+        self.principal = principal
     }
 }
 

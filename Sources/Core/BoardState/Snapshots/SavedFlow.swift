@@ -52,7 +52,8 @@ extension BoardRestorer {
             let isPaced = pace.paidAt.min() >= 0 && pace.paidAt.max() <= 1 << 62 && pace.paidAt[GroupPace.maxRates] == 0
             try require(isPaced && (pace.due.map { $0 > 0 && $0 < .max } ?? (pace == GroupPace())), "group \(name): bad rate")
             var group = Group(name: name, board: board, serial: serial)
-            (group.passes, group.pace) = (passes, pace)
+            group.passes = passes
+            group.pace = pace
             let index = machine.add(group)
             if let timer = machine.timer(ofGroup: index) { machine.timers.insert(timer) }
         case .clock(let number, let clock):
@@ -103,7 +104,8 @@ extension BoardRestorer {
     /// Checks what the extras of a job refer to, before the job is added to any index.
     func checkExtras(of saved: SavedJob) throws(BrokenInvariant) {
         guard let values = saved.job.extras?.values else { return }
-        let (job, board) = (saved.job, BoardIndex(Int(saved.board)))
+        let job = saved.job
+        let board = BoardIndex(Int(saved.board))
         try checkParents(of: job)
         try checkWorkflow(of: saved)
         try require(machine.format.has(.flow) && values.after.count <= machine.limits.dependencies, "\(job.id): bad extras")

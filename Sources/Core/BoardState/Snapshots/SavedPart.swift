@@ -17,6 +17,7 @@ package enum SavedPart: Sendable {
     case session(SavedSession, outcomes: Int)
     case outcome(SavedOutcome)
     case key(SavedKey)
+    case conversation(SavedConversation)
 }
 
 /// The sections of a snapshot, by the numbers that stand for them there. The events are not the machine's.
@@ -30,9 +31,10 @@ package enum SavedSection: UInt8, Sendable {
     case keys = 7
     case bulkOperations = 8
     case flow = 9
+    case conversations = 10
 
-    /// It is left out if it has no items.
-    package var isOptional: Bool { self == .keys || self == .bulkOperations || self == .flow }
+    /// Whether the section is left out if it has no items.
+    package var isOptional: Bool { self == .keys || self == .bulkOperations || self == .flow || self == .conversations }
 
     /// Nil after the last one.
     package var next: SavedSection? {
@@ -45,7 +47,8 @@ package enum SavedSection: UInt8, Sendable {
         case .completed: .sessions
         case .sessions: .events
         case .events: .keys
-        case .keys: nil
+        case .keys: .conversations
+        case .conversations: nil
         }
     }
 }
@@ -72,6 +75,7 @@ extension BoardRestorer {
         case .session(let session, _): try add(session)
         case .outcome(let outcome): try add(outcome)
         case .key(let key): try add(key)
+        case .conversation(let part): try add(part)
         }
     }
 }

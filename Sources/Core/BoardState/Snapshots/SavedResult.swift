@@ -1,8 +1,8 @@
 import DequeModule
 
-/// A part of the state that formats 3 to 5 have added. The `ParentIndex` follows from the jobs.
+/// A part of the state that formats 3 to 7 have added. The `ParentIndex` follows from the jobs.
 package enum SavedResult: Sendable, Equatable {
-    /// `board`: the number of the board in the snapshot.
+    /// `board`: the number of the board in the snapshot, or the highest number for a board that was removed.
     case batch(board: UInt32, group: String, Batch)
     case losses(board: UInt32, BatchLosses)
     /// A group that has yet to get its board's new policy.
@@ -18,6 +18,8 @@ package enum SavedResult: Sendable, Equatable {
     case ledger(start: UInt64)
     case unlistedPurges(board: String, Range<UInt64>)
     case listedPurge(PurgeLedger.Purge)
+    /// Left out if all are 0.
+    case output(OutputCounters)
 }
 
 extension BoardMachine {
@@ -26,7 +28,7 @@ extension BoardMachine {
         var counted: [(key: GroupKey, batch: Batch)] = []
         batches.records.forEach { counted.append(($0, $1)) }
         var parts: [SavedResult] = counted.sorted { $0.batch.series < $1.batch.series }.map {
-            .batch(board: numbers[$0.key.board] ?? 0, group: $0.key.name, $0.batch)
+            .batch(board: numbers[$0.key.board] ?? .max, group: $0.key.name, $0.batch)
         }
         for (number, board) in zip(UInt32(0)..., order) {
             if let losses = batches.losses[board] { parts.append(.losses(board: number, losses)) }
@@ -46,17 +48,20 @@ extension BoardMachine {
         parts += bulk.all.compactMap { purge in bulk.inArchive[purge.id].map { .storedPurge(operation: purge.id, position: $0) } }
         if purges.start > 0 { parts.append(.ledger(start: purges.start)) }
         parts += purges.unlisted.sorted { $0.key < $1.key }.map { .unlistedPurges(board: $0.key, $0.value) }
-        return parts + purges.purges.map { .listedPurge($0) }
+        parts += purges.purges.map { .listedPurge($0) }
+        return conversations.counters == OutputCounters() ? parts : parts + [.output(conversations.counters)]
     }
 }
 
 extension BoardRestorer {
     mutating func add(_ part: SavedResult) throws(BrokenInvariant) {
         try require(machine.format.has(.parents), "the snapshot has a part of a later format")
-        let (last, times) = (machine.lastPosition, 0...machine.now.milliseconds)
+        let last = machine.lastPosition
+        let times = 0...machine.now.milliseconds
         switch part {
         case .batch(let number, let name, let batch):
-            let key = GroupKey(board: try board(number), name: name)
+            let isShelved = number == .max && machine.format.has(.batchesOfRemovedBoards)
+            let key = isShelved ? BatchTable.key(ofShelved: name) : GroupKey(board: try board(number), name: name)
             try require(machine.batches[key] == nil && batch.series > lastSeries, "the batch of group \(name) is out of order")
             lastSeries = batch.series
             let isCounted = batch.series >> 1 <= last && batch.after <= batch.posted && batch.posted <= last
@@ -74,7 +79,9 @@ extension BoardRestorer {
             machine.groups.setRule(rule.map(Group.Rule.init), of: index)
         case .positions(let old, let stored, let floor):
             try require(old <= last && stored <= last && times.contains(floor), "format 3 began at an impossible time")
-            (machine.lastPositionOfOldFormats, machine.deletions.storedAfter, machine.deletions.floor) = (old, stored, floor)
+            machine.lastPositionOfOldFormats = old
+            machine.deletions.storedAfter = stored
+            machine.deletions.floor = floor
         case .deletions(let name, let floor):
             try require(machine.deletions.boards[name] == nil && times.contains(floor), "the deletions of \(name) are impossible")
             try require(machine.deletions.boards.count < machine.limits.boards, "too many boards have deletions")
@@ -102,11 +109,17 @@ extension BoardRestorer {
             try requireInLedger(isNew && !positions.isEmpty && positions.upperBound <= last + 2, on: name)
             machine.purges.unlisted[name] = positions
         case .listedPurge(let purge):
-            let (count, previous) = (machine.purges.purges.count, machine.purges.purges.last?.position ?? 0)
+            let count = machine.purges.purges.count
+            let previous = machine.purges.purges.last?.position ?? 0
             let isInOrder = purge.position >= max(previous, purge.before) && purge.position <= last + 1
             try requireInLedger(isInOrder && count < machine.limits.listedPurges, on: purge.board)
             machine.purges.add(purge, limit: .max)
             try requireInLedger(machine.purges.purges.count > count, on: purge.board)
+        case .output(let counters):
+            let isPossible = counters.last <= 1 << 62 && counters.droppedThrough <= counters.last
+            let isPast = times.contains(counters.droppedJobsEndedBy.milliseconds)
+            try require(machine.format.has(.conversations) && isPossible && isPast, "the counters of the output are impossible")
+            machine.conversations.counters = counters
         }
     }
 
@@ -128,6 +141,8 @@ extension BoardRestorer {
         try require(!job.isInLastClaim || mayBeLast, "\(job.id) has an impossible last claim")
         try require(!values.marks.contains(.isPinned) || job.state == .complete, "\(job.id) is pinned and not complete")
         try require(!values.marks.contains(.hasLostPins) || job.state == .trashed, "\(job.id) has lost its pins too early")
+        let mayBeCancelled = job.state == .trashed && machine.format.has(.carefulRestores)
+        try require(!values.marks.contains(.isCancelled) || mayBeCancelled, "\(job.id) has an impossible cancel")
         if let part = values.part {
             let before = BatchPart(series: part.series, number: part.number &- 1)
             let isPossible = part.number >= 1 && part.number <= machine.lastPosition && part.series >> 1 <= job.position
@@ -172,6 +187,9 @@ extension Mixer {
             for range in plan.lost.ranges { for number in [range.lowerBound, range.upperBound] { combine(number) } }
             for range in plan.acknowledged.ranges { for number in [range.lowerBound, range.upperBound] { combine(number) } }
             if plan.erased > 0 { combine(plan.erased) }
+        case .output(let counters):
+            for number in [counters.last, counters.droppedThrough] { combine(number) }
+            combine(counters.droppedJobsEndedBy)
         case .ledger(let start): combine(start)
         case .unlistedPurges(let board, let positions):
             combine(board)

@@ -34,6 +34,7 @@ struct TimeRewind {
         case .job(let job): return .job(moved(job))
         case .completed(let job): return .completed(moved(job))
         case .key(let key): return .key(moved(key))
+        case .conversation(let part): return .conversation(moved(part))
         }
     }
 
@@ -58,7 +59,8 @@ struct TimeRewind {
             id: old.id, board: old.board, name: old.name, details: old.details, priority: old.priority,
             createdOn: moved(old.createdOn), position: old.position, state: old.state, lastModified: moved(old.lastModified),
             owner: old.owner, fence: old.fence, claims: old.claimCount, failures: old.failureCount, rare: old.rare)
-        (job.claimEnd, job.ownerSeesRaces) = (old.claimEnd.map { moved($0) }, old.ownerSeesRaces)
+        job.claimEnd = old.claimEnd.map { moved($0) }
+        job.ownerSeesRaces = old.ownerSeesRaces
         job.ownerKnowsAttempts = old.ownerKnowsAttempts
         job.referencedBytes = old.referencedBytes
         job.hasClaimStart = old.hasClaimStart
@@ -100,8 +102,12 @@ struct TimeRewind {
             pace.due = pace.due.map { moved(milliseconds: $0) }
             return .group(board: board, name: name, serial: serial, passes: passes, pace)
         case .schedule(let board, var status):
-            if status.due > right { (status.due, status.isPlanned) = (right.adding(milliseconds: 1), false) }
-            (status.lastRun, status.lastSuccess) = (status.lastRun.map { moved($0) }, status.lastSuccess.map { moved($0) })
+            if status.due > right {
+                status.due = right.adding(milliseconds: 1)
+                status.isPlanned = false
+            }
+            status.lastRun = status.lastRun.map { moved($0) }
+            status.lastSuccess = status.lastSuccess.map { moved($0) }
             status.lastOutcome = status.lastOutcome.map { ScheduleOutcome($0.kind, of: $0.job, at: moved($0.time)) }
             return .schedule(board: board, status)
         case .result(let result): return .result(moved(result))
@@ -115,7 +121,8 @@ struct TimeRewind {
             batch.idleSince = batch.idleSince.map { moved(milliseconds: $0) }
             return .batch(board: board, group: group, batch)
         case .losses(let board, var losses):
-            (losses.open, losses.any) = (moved(milliseconds: losses.open), moved(milliseconds: losses.any))
+            losses.open = moved(milliseconds: losses.open)
+            losses.any = moved(milliseconds: losses.any)
             return .losses(board: board, losses)
         case .positions(let old, let stored, let floor):
             return .positions(ofOldFormats: old, storedAfter: stored, floor: moved(milliseconds: floor))
@@ -123,13 +130,18 @@ struct TimeRewind {
         case .tombstone(let board, var stone):
             stone.completedOn = stone.completedOn.map { $0 == 0 ? 0 : moved(milliseconds: $0) }
             return .tombstone(board: board, stone)
+        case .output(var counters):
+            counters.droppedJobsEndedBy = moved(counters.droppedJobsEndedBy)
+            return .output(counters)
         case .formerRule, .archive, .storedPurge, .ledger, .unlistedPurges, .listedPurge: return part
         }
     }
 
     private func moved(_ old: BulkOperation) -> BulkOperation {
         var new = BulkOperation(id: old.id, old.request, startedOn: moved(old.startedOn), expected: old.expected)
-        (new.state, new.endedOn, new.resumesOn) = (old.state, old.endedOn.map { moved($0) }, moved(old.resumesOn))
+        new.state = old.state
+        new.endedOn = old.endedOn.map { moved($0) }
+        new.resumesOn = moved(old.resumesOn)
         new.examined = old.examined
         new.changed = old.changed
         new.skipped = old.skipped
@@ -139,7 +151,8 @@ struct TimeRewind {
 
     private func moved(_ key: SavedKey) -> SavedKey {
         var key = key
-        (key.applied, key.outcome) = (moved(key.applied), moved(key.outcome))
+        key.applied = moved(key.applied)
+        key.outcome = moved(key.outcome)
         return key
     }
 

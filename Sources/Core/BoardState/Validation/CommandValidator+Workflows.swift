@@ -1,8 +1,11 @@
 /// The arguments about steps, signals and hooks.
 extension CommandValidator {
     func check(_ command: WorkflowCommand) throws(JobboardError) {
+        try format.requireConversations(for: command)
         switch command {
         case .record(let want): try check(want)
+        case .send(let want): try check(want)
+        case .emit(let want): try check(want)
         case .signal(let board, let target, let name, let value):
             try check(board: board)
             if case .key(let key) = target { try check(key, "a key") }
@@ -22,13 +25,14 @@ extension CommandValidator {
             if let result { try check(json: result, "the result") }
             try Self.demand(!steps.isEmpty || hasEnded, "give at least one step, or say that the run has ended")
             try Self.demand(steps.allSatisfy { $0.kind == .value }, "a cancelled run can only record results and errors")
+            try Self.demand(steps.allSatisfy { $0.answer == nil }, "a cancelled run can't answer a request")
             var want = StepRequest(claim, steps: steps)
             want.recordsErrors = want.hasAttemptFields
             if steps.isEmpty { try check(claim) } else { try check(want) }
         }
     }
 
-    private func check(stepNames names: [String], _ what: String) throws(JobboardError) {
+    func check(stepNames names: [String], _ what: String) throws(JobboardError) {
         try Self.demand(names.count <= limits.stepsAtOnce, "\(what) can name at most \(limits.stepsAtOnce) steps")
         for name in names { try check(name, "a step's name") }
     }
@@ -36,7 +40,9 @@ extension CommandValidator {
     private func check(_ want: StepRequest) throws(JobboardError) {
         try check(want.claim)
         if let board = want.childBoard { try check(board: board) }
-        try Self.demand(!want.steps.isEmpty || want.wait != nil || want.hasMarks, "give at least one step")
+        if want.hasConversation { try checkConversation(in: want) }
+        try Self.demand(
+            !want.steps.isEmpty || want.wait != nil || want.hasMarks || want.hasConversation, "give at least one step")
         if want.hasAttemptFields { try checkAttemptFields(of: want) }
         let areWaits = !want.isRace || !want.steps.isEmpty && want.steps.allSatisfy { $0.kind != .value }
         try Self.demand(areWaits, "first needs at least one step, and takes only sleeps, signals and children")

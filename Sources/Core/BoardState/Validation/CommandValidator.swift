@@ -50,7 +50,8 @@ package struct CommandValidator: Sendable {
             guard (1...limits.exchangeOperations).contains(operations.count) else {
                 throw Self.outside("the number of operations in an exchange", 1...UInt32(limits.exchangeOperations), unit: "")
             }
-        case .openOwningSession(_, let who, let ttl):
+        case .openOwningSession(_, let who, let ttl, let principal):
+            if principal != 0 { try format.require(.sessionPrincipals, for: "a session's principal") }
             try check(who: who)
             guard limits.owningTTLMilliseconds.contains(ttl) else {
                 throw Self.outside("the session's time to live", limits.owningTTLMilliseconds)

@@ -19,7 +19,10 @@ extension BoardMachine {
         let earlier = slots[slot].errorRecording.hold
         let hold = WorkflowHold(reason: reason, since: earlier?.since ?? now, count: min(earlier?.count ?? 0, .max - 1) + 1)
         endAttemptEarly(slot)
-        changeWorkflow(of: slot) { ($0.errorRecording, $0.hasWaited) = (.held(hold), true) }
+        changeWorkflow(of: slot) {
+            $0.errorRecording = .held(hold)
+            $0.hasWaited = true
+        }
         let pause = max(backoffMilliseconds(slot, failures: hold.count), Self.shortestHoldMilliseconds)
         changeRare(of: slot) { [end = now.adding(milliseconds: Int64(clamping: pause))] in $0.notBefore = end }
         becomeReadyOrWait(slot)
@@ -48,7 +51,7 @@ extension BoardMachine {
             }
             // The loser of a race is cancelled a moment later.
             let isUnwanted = step.state == .withdrawn && slots[child].isOnBoard && calls.isOnlyCalled(child, by: slot, in: slots)
-            if isUnwanted, values.hook != nil, !calls.isAwaitedOnBoard(child, in: slots) {
+            if isUnwanted, values.hook != nil, !calls.isAwaitedOnBoard(child, in: slots), !hasWaitingDependant(child) {
                 throw StoredRefusal(.compensating, ["\(slots[child].id)"]).error
             }
         }
@@ -116,10 +119,6 @@ extension JobWorkflow.Values {
     }
 }
 
-extension NewStep {
-    fileprivate var isFailure: Bool { if case .error = action { true } else { attemptOf != nil } }
-}
-
 extension StepList {
     func failedAttempts(of name: String) -> Int {
         count { $0.state != .withdrawn && $0.attemptOf?.hasSameBytes(as: name) == true }
@@ -139,7 +138,8 @@ extension JobStep {
     fileprivate mutating func finishLate(with result: [UInt8], room: Int, at now: JobTimestamp) {
         let fits = result.count <= room
         settle(as: fits ? .done : .unstored, value: fits ? result : [], at: now)
-        (isLate, isUnhandled) = (true, false)
+        isLate = true
+        isUnhandled = false
     }
 
     /// The error stays, for people to read.

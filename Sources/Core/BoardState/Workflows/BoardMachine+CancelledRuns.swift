@@ -4,9 +4,9 @@ extension BoardMachine {
     mutating func noteCancelledRun(of slot: Slot) {
         guard slots[slot].ownerSeesRaces, let owner = slots.owner(of: slot), let fence = slots[slot].fence else { return }
         var run = CancelledRun(owner: owner, fence: fence, until: now.adding(milliseconds: limits.windUpMilliseconds))
-        run.holdsRestore = !slots[slot].steps.isEmpty || slots[slot].workflow?.values.hook != nil
+        run.delaysRestore = !slots[slot].steps.isEmpty || slots[slot].workflow?.values.hook != nil
         // A worker that knows attempts reports the end of every run, so not even a first step is repeated beside itself.
-        if slots[slot].ownerKnowsAttempts { run.holdsRestore = true }
+        if slots[slot].ownerKnowsAttempts { run.delaysRestore = true }
         changeWorkflow(of: slot) { $0.cancelledRun = run }
     }
 
@@ -40,41 +40,24 @@ extension BoardMachine {
     /// Whether the job's delay is there for a cancelled run: its own, its parent's, or one below its parent.
     func waitsForCancelledRun(_ slot: Slot) -> Bool {
         let parent = slots[slot].extras?.values.parents?.poster.flatMap { slots.find($0.id, on: slots[slot].board) }
-        if let parent, heldHookJobs(of: parent).contains(slot), hasRunsBelow(parent, for: slot) { return true }
+        if let parent, delayedHookJobs(of: parent).contains(slot), searchRuns(below: parent, for: slot).isFound { return true }
         return [slot, parent].contains { $0.flatMap(unendedRun).map { $0.until == slots[slot].notBefore } == true }
     }
 
     /// Until when the job's compensation, posted at `start`, must wait for runs; nil if it needn't.
-    func endOfRuns(before slot: Slot, hookPostedAt start: JobTimestamp, as hook: Slot? = nil) -> JobTimestamp? {
-        hasRunsBelow(slot, for: hook) ? start.adding(milliseconds: limits.windUpMilliseconds) : unendedRun(of: slot)?.until
+    mutating func endOfRuns(before slot: Slot, hookPostedAt start: JobTimestamp, as hook: Slot? = nil) -> JobTimestamp? {
+        findsRunsBelow(slot, for: hook) ? start.adding(milliseconds: limits.windUpMilliseconds) : unendedRun(of: slot)?.until
     }
 
-    /// Whether a child that is cancelled with the job, or a child of such a child, may still be at work.
-    func hasRunsBelow(_ slot: Slot, for hook: Slot? = nil) -> Bool {
-        // An earlier hook undoes the steps that it has kept, and doesn't wait for what has begun since the restore.
-        let earlier = hook.flatMap { earlierHookJobs(of: slot).contains($0) ? slots[$0].workflow?.values.undone : nil }
-        var (callers, left) = ([slot], limits.steps + limits.pageScan)
-        while let caller = callers.popLast(), left > 0 {
-            let steps = caller == slot ? earlier.map { StepList($0) } ?? slots[caller].steps : slots[caller].steps
-            guard !steps.arePlain else { continue }
-            left -= steps.count
-            for step in steps where step.state != .done {
-                guard let child = step.child.flatMap(self.slot(of:)), calls.isOnlyCalled(child, by: caller, in: slots) else {
-                    continue
-                }
-                let willBeCancelled = slots[child].ownerSeesRaces && (earlier == nil || slots[caller].state == .trashed)
-                if willBeCancelled || unendedRun(of: child) != nil { return true }
-                callers.append(child)
-            }
-        }
-        return false
+    /// The jobs that this job's hook has posted and that have the longest delay, since they wait for runs to end.
+    private func delayedHookJobs(of slot: Slot) -> [Slot] {
+        (earlierHookJobs(of: slot) + [unfinishedHookJob(of: slot)].compactMap(\.self)).filter(hasLongestDelay)
     }
 
-    /// Those of the hook's jobs that have the longest delay for runs.
-    private func heldHookJobs(of slot: Slot) -> [Slot] {
-        (earlierHookJobs(of: slot) + [unfinishedHookJob(of: slot)].compactMap(\.self)).filter {
-            isDelayed($0, until: slots[$0].createdOn.adding(milliseconds: limits.windUpMilliseconds))
-        }
+    func isDelayedForRuns(_ hook: Slot) -> Bool { hasLongestDelay(hook) && slots[hook].notBefore ?? now > now }
+
+    private func hasLongestDelay(_ hook: Slot) -> Bool {
+        isDelayed(hook, until: slots[hook].createdOn.adding(milliseconds: limits.windUpMilliseconds))
     }
 
     /// The job that waits for this run to end.
@@ -86,7 +69,7 @@ extension BoardMachine {
         return slot
     }
 
-    /// Those of a cancelled run's steps that its job lacks.
+    /// The steps of a cancelled run that its job lacks.
     func lateSteps(_ steps: [NewStep], of claim: ClaimCredential) throws(JobboardError) -> [NewStep] {
         let slot = try cancelledJob(of: claim)
         guard slots[slot].cancelledRun?.isReset == false else { return steps }
@@ -116,8 +99,24 @@ extension BoardMachine {
         for case let hook? in [hook, unfinishedHookJob(of: slot)] where isDelayed(hook, until: run.until) {
             reschedule(hook: hook, of: slot)
         }
-        for job in lineage(of: slot) { for hook in heldHookJobs(of: job) { reschedule(hook: hook, of: job) } }
+        releaseHooks(above: slot)
         return job(in: slot).withoutOwnerOrBody
+    }
+
+    /// The nearest first, since a hook waits as long as one below it does. Hooks beyond its reach wait out their delays.
+    private mutating func releaseHooks(above slot: Slot) {
+        var next = slot as Slot?
+        var levels = 0
+        var reach = Int(JobCaller.longestLead)
+        while let job = next, levels < reach {
+            let hooks = delayedHookJobs(of: job)
+            for hook in hooks { reschedule(hook: hook, of: job) }
+            levels += 1
+            next = caller(of: job)
+            guard !hooks.isEmpty, format.has(.linearHooks) else { continue }
+            if slots[job].state == .trashed, unfinishedHookJob(of: job).map(isDelayedForRuns) == true { return }
+            reach = min(levels, limits.steps + limits.pageScan) + Int(JobCaller.longestLead)
+        }
     }
 
     private mutating func append(late steps: [JobStep], to slot: Slot) {
@@ -128,7 +127,7 @@ extension BoardMachine {
         }
         changeWorkflow(of: slot) { values in
             values.steps = list
-            values.cancelledRun?.holdsRestore = true
+            values.cancelledRun?.delaysRestore = true
         }
     }
 

@@ -23,7 +23,8 @@ extension BoardMachine {
 
     func planCalls(of recording: Recording) throws(JobboardError) -> Calls {
         var planned = Calls()
-        let (slot, board) = (recording.slot, recording.want.boardOfChildren)
+        let slot = recording.slot
+        let board = recording.want.boardOfChildren
         let moved = movedChildren(of: recording)
         for (index, (new, own)) in recording.steps.enumerated() {
             guard case .child(let job, let isDetached) = new.action else { continue }
@@ -86,9 +87,11 @@ extension BoardMachine {
 
     /// The job, its caller, and so on, as far as they are in memory.
     func lineage(of slot: Slot) -> [Slot] {
-        let all = sequence(first: slot) { slots[$0].workflow?.values.caller.flatMap { self.slot(of: $0.link) } }
-        return Array(all.prefix(Int(JobCaller.longestLead)))
+        Array(sequence(first: slot) { caller(of: $0) }.prefix(Int(JobCaller.longestLead)))
     }
+
+    /// The job that has posted this child, if it is in memory.
+    func caller(of child: Slot) -> Slot? { slots[child].workflow?.values.caller.flatMap { slot(of: $0.link) } }
 
     func slot(of link: JobLink) -> Slot? {
         boards.indexes[link.board].flatMap { slots.find(link.id, on: $0) }.flatMap {
@@ -117,13 +120,15 @@ extension BoardMachine {
     }
 
     private mutating func post(_ planned: Calls, of caller: Slot, on board: String, into events: inout [JobEvent]) -> [Child] {
-        let (jobs, steps) = (planned.jobs, planned.steps)
-        let (ids, holders) = (ids(after: steps, jobs, on: board), keyHolders(steps, jobs, on: board))
+        let jobs = planned.jobs
+        let steps = planned.steps
+        let ids = ids(after: steps, jobs, on: board)
+        let holders = keyHolders(steps, jobs, on: board)
         let detached = planned.all.compactMap { if case .post(let isDetached) = $0 { isDetached } else { nil } }
         let lineage = lineage(of: caller).filter { boardName(of: $0) == board }
         return jobs.indices.map { index in
             let job = jobs[index]
-            if case .gone = steps[index] { return .gone(goneHolder(of: job.key, on: board)) }
+            if case .gone = steps[index] { return .gone(goneJob(for: job, on: board)) }
             if steps[index].isNew {
                 let lead = lineage.filter { job.group.map(slots[$0].isInGroup) == true }.map { slots[$0].lead + 1 }.max()
                 let calledBy = JobCaller(
@@ -149,7 +154,7 @@ extension BoardMachine {
             step.subject = .child(link(to: slot))
             guard !slots[slot].isOnBoard else { break }
             let isComplete = slots[slot].state == .complete
-            let value = isComplete ? slots[slot].rare?.values.result ?? [] : Self.excerpt(of: slots[slot].lastFailure)
+            let value = isComplete ? slots[slot].rare?.values.result ?? [] : excerpt(of: slots[slot].lastFailure)
             // Copies take at most a third of the room, so that a child's end always fits and leaves room for other steps.
             let fits = value.count <= limits.copiedResultBytes && bytes + value.count <= limits.stepBytes / 3
             step.settle(as: isComplete ? .done : .failed, value: fits ? value : [], at: now)
@@ -161,9 +166,17 @@ extension BoardMachine {
     /// What the steps that a hook's job is to undo take of the room for copied results.
     func excessOfUndoneSteps(of slot: Slot) -> Int { max(0, (slots[slot].workflow?.values.undoneBytes ?? 0) - limits.stepBytes) }
 
-    /// The end of a failure's text, where a traceback names the error, as a JSON string.
-    private static func excerpt(of failure: String?) -> [UInt8] {
-        failure.map { JSONMember.quoted($0.utf8.suffix(1024).drop(while: UTF8.isContinuation)) } ?? []
+    /// A failure's text as a JSON string. A long one keeps its end, where a traceback names the error, and its first line,
+    /// where other texts do.
+    private func excerpt(of failure: String?) -> [UInt8] {
+        guard let text = failure.map({ Array($0.utf8) }) else { return [] }
+        var head: [UInt8] = []
+        if text.count > 1024, format.has(.failureHeads) {
+            var end = text.prefix(511).firstIndex(of: 0x0a) ?? 511
+            while end > 0, UTF8.isContinuation(text[end]) { end -= 1 }
+            head = text[..<end] + [0x0a]
+        }
+        return JSONMember.quoted(head + text.suffix(1024 - head.count).drop(while: UTF8.isContinuation))
     }
 
     /// The job was consumed or trashed.

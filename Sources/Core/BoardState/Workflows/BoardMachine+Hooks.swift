@@ -3,8 +3,10 @@ extension BoardMachine {
     /// To be called after the TRASHED event.
     mutating func finishTrashing(_ slot: Slot, into events: inout [JobEvent]) {
         if calls.hasPending { settleCalls(of: slot, into: &events) }
+        if slots[slot].isDependent { letGoOfDependencies(of: slot) }
         guard let values = slots[slot].workflow?.values else { return }
         liftHold(of: slot)
+        noteTrashedRequests(in: values, of: slot)
         scheduleCancelOfChildren(of: slot)
         if let hook = values.hook, values.hookJob == nil { fire(hook, of: slot, into: &events) }
     }
@@ -16,24 +18,32 @@ extension BoardMachine {
             let text = "on_trash of job \(slots[slot].id) was left out: the cluster holds its limit of jobs"
             return emit(.missed, ofBoard: board, name: hook.name, reason: text, into: &events)
         }
-        var (job, seed) = (hook, lastPosition)
-        repeat {
-            job.id = JobID(derivedFrom: ContentDigest(of: Array("on_trash \(slots[slot].id) \(seed)".utf8)))
-            seed += 1
-        } while slots.find(job.id, on: board) != nil
+        var job = fitted(hook, on: board) { "on_trash \(slots[slot].id) \($0)" }
         job.traceparent = slots[slot].rare?.values.traceparent
-        if let group = job.group, groups.find(group, on: board) == nil, groups.count >= limits.groups { job.group = nil }
         changeWorkflow(of: slot) { [id = job.id] values in
             values.hookJob = id
             // After a reset, the run's late steps belong with those that the earlier hook has kept.
             if let run = values.cancelledRun, !run.isReset || run.hookJob == nil { values.cancelledRun?.hookJob = id }
         }
         if let end = endOfRuns(before: slot, hookPostedAt: now), job.moment(at: now) ?? now < end {
-            (job.notBefore, job.delayMilliseconds) = (end, nil)
+            job.notBefore = end
+            job.delayMilliseconds = nil
             job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + UInt64(limits.windUpMilliseconds) }
         }
         let posted = insert(job, on: board, poster: slot, events: &events)
         promote(posted, to: JobRecord.awaitedRank)
+    }
+
+    /// A job that the rules post themselves, and can't refuse: with a new id, and without a group if there is no room for one.
+    func fitted(_ template: NewJob, on board: BoardIndex, idFrom text: (UInt64) -> String) -> NewJob {
+        var job = template
+        var seed = lastPosition
+        repeat {
+            job.id = JobID(derivedFrom: ContentDigest(of: Array(text(seed).utf8)))
+            seed += 1
+        } while slots.find(job.id, on: board) != nil
+        if let group = job.group, groups.find(group, on: board) == nil, groups.count >= limits.groups { job.group = nil }
+        return job
     }
 
     /// The job that the hook has posted, as long as it may need the steps.
@@ -57,9 +67,12 @@ extension BoardMachine {
     /// To be called before a restore changes the job. Its hook's job still needs the steps, and to hear of cancelled children.
     mutating func leaveSteps(of slot: Slot, to hook: Slot) {
         keep(Array(slots[slot].steps), for: hook)
-        guard format.has(.attempts), hasRunsBelow(slot) else { return }
+        guard format.has(.attempts), findsRunsBelow(slot) else { return }
         let ids = (earlierHookJobs(of: slot) + [hook]).suffix(HookJobs.maxEarlier).map { slots[$0].id }
-        changeWorkflow(of: slot) { ($0.hookJobs.earlier, $0.hookJobs.getLateResults) = (ids, $0.errorRecording != .off) }
+        changeWorkflow(of: slot) {
+            $0.hookJobs.earlier = ids
+            $0.hookJobs.getLateResults = $0.errorRecording != .off
+        }
     }
 
     /// Gives a hook's job its own copy of the steps that it is to undo, unless the job would outgrow a frame.

@@ -3,9 +3,10 @@ extension BoardMachine {
     /// The job's group keeps its turn, although the job leaves its queue for a moment.
     mutating func setRank(_ rank: UInt8, of slot: Slot) {
         guard rank != slots[slot].rank, format.has(.ranks) else { return }
-        let (wasReady, claims) = (slots[slot].isReady, slots[slot].state == .claimed ? 1 : 0)
+        let wasReady = slots[slot].isReady
+        let claims = slots[slot].state == .claimed ? 1 : 0
         if wasReady {
-            if let index = group(of: slot) { groups.holdTurn(of: index, slots[slot].priority) }
+            if let index = group(of: slot) { groups.keepTurn(of: index, slots[slot].priority) }
             leaveReady(slot)
         }
         ranked.countClaim(of: slots[slot], -claims)

@@ -23,6 +23,7 @@ extension BoardMachine {
         case .keepSteps: break
         case .fromStep(let name): dropSteps(of: slot, from: Array(name.utf8))
         case .afresh:
+            forgetConversation(from: 0, areAll: true, of: slot)
             forgetSteps(of: slot)
             changeExtras(of: slot) { $0.checkpoint = nil }
             changeRare(of: slot) { $0.lastProgress = nil }
@@ -37,6 +38,7 @@ extension BoardMachine {
         if end < steps.count, steps[end].race != 0 { end = Int(steps[end].race) - 1 }
         kept.subtract(steps[end...].map { Array($0.name.utf8) })
         forgetCalls(of: slot, from: end)
+        forgetConversation(from: end, areAll: false, of: slot)
         changeWorkflow(of: slot) { $0.steps = StepList(steps[..<end]) }
         var envelope = CheckpointEnvelope(slots[slot].extras?.values.checkpoint)
         if envelope.names.allSatisfy(kept.contains) {
@@ -50,23 +52,40 @@ extension BoardMachine {
         }
     }
 
+    /// To be called before the job loses its steps from an offset on. `areAll`: it starts over.
+    mutating func forgetConversation(from offset: Int, areAll: Bool, of slot: Slot) {
+        let dropped = slots[slot].steps[offset...]
+        closeRequests(takenBy: dropped, of: slot)
+        voidOutput(of: dropped, areAll: areAll, in: slot)
+    }
+
     /// Signals that no wait has taken stay.
     mutating func forgetSteps(of slot: Slot) {
         forgetCalls(of: slot, from: 0)
-        changeWorkflow(of: slot) { ($0.steps, $0.hasWaited, $0.errorRecording) = (StepList(), false, .off) }
+        changeWorkflow(of: slot) {
+            $0.steps = StepList()
+            $0.hasWaited = false
+            $0.errorRecording = .off
+        }
     }
 
     /// The job is back on its board: its hook can fire again, and its next run tries again what it had not handled.
     mutating func restoreWorkflow(of slot: Slot) {
-        let (steps, again) = (slots[slot].steps, stepsToReopen(of: slot))
+        let steps = slots[slot].steps
+        let again = stepsToReopen(of: slot)
         changeWorkflow(of: slot) { [now] values in
-            (values.hookJob, values.overcome) = (nil, Setbacks())
+            values.hookJob = nil
+            values.stepFailures = 0
+            values.countsAtLastStep = FailureCounts()
             guard !steps.arePlain else { return }
             values.steps = StepList(
                 steps.enumerated().map { offset, step in
                     var step = step
                     step.isUnhandled = false
-                    if again.contains(offset) { (step.state, step.order) = (.reopened, 0) }
+                    if again.contains(offset) {
+                        step.state = .reopened
+                        step.order = 0
+                    }
                     if step.kind == .child { step.isLate = false }
                     if step.isRepeatedAttempt(among: steps, reopened: again) { step.withdrawAttempt(at: now) }
                     return step
@@ -75,7 +94,7 @@ extension BoardMachine {
         if slots[slot].rank < JobRecord.awaitedRank {
             setRank(RankedJobs.plainRank(of: slots[slot], isAwaited: calls.isAwaited(slots[slot])), of: slot)
         }
-        if let run = unendedRun(of: slot), run.holdsRestore { changeRare(of: slot) { $0.notBefore = run.until } }
+        if let run = unendedRun(of: slot), run.delaysRestore { changeRare(of: slot) { $0.notBefore = run.until } }
     }
 
     /// Their offsets. A race is run again as a whole.
@@ -91,6 +110,19 @@ extension BoardMachine {
         }
         let races = Set(failed.map { steps[$0].race }).subtracting([0])
         return Set(failed + steps.indices.filter { races.contains(steps[$0].race) })
+    }
+
+    /// The children that a trashed job would bring back by calling them again, once it is restored with its steps.
+    func callsToRestore(of slot: Slot) -> [(step: JobStep, child: Slot)] {
+        let steps = slots[slot].steps
+        guard !steps.arePlain else { return [] }
+        let reopened = stepsToReopen(of: slot)
+        return steps.enumerated().compactMap { offset, step in
+            guard reopened.contains(offset) || step.state == .reopened, let child = step.child.flatMap(self.slot(of:)),
+                slots[child].state == .trashed, mayCallAgain(child, from: slot)
+            else { return nil }
+            return (step, child)
+        }
     }
 
     /// Older workers don't say which step's error ends a job, but the error may name the child or the signal. If it doesn't, only

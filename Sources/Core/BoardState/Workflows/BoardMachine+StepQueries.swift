@@ -27,7 +27,8 @@ extension BoardMachine {
             job = found
         }
         let all = job.workflow?.values.steps ?? StepList()
-        var (steps, rest) = (StepList(), offsets(all)[...])
+        var steps = StepList()
+        var rest = offsets(all)[...]
         while let next = rest.first, steps.count < limit, steps.bytes < limits.pageBytes {
             var step = all[next]
             // A complete job has let its children go.
@@ -36,7 +37,8 @@ extension BoardMachine {
                     guard steps.isEmpty else { break }
                     return .needs(FinishedQuery(board: link.board, jobs: [.init(id: link.id, position: link.position)]))
                 }
-                (step.value, step.isReferenced) = (result, false)
+                step.value = result
+                step.isReferenced = false
             }
             steps.append(step)
             rest.removeFirst()
@@ -44,20 +46,23 @@ extension BoardMachine {
         var outline = job.outline
         outline.changeWorkflow { $0.steps = steps }
         var page = RelatedJobs(jobs: [outline], cursor: rest.first.map { "\($0)" })
-        (page.total, page.owner) = (all.count, job.state == .claimed ? job.owner : nil)
+        page.total = all.count
+        page.owner = job.state == .claimed ? job.owner : nil
         return .page(page)
     }
 
     /// The steps with the results that they refer to, as far as these are in memory or `stored`, and fit into a job.
     func withResults(_ values: JobWorkflow.Values, stored: [FinishedJob]) -> StepList {
-        var (steps, room) = (values.steps, limits.stepBytes - values.entryBytes - values.undoneBytes)
+        var steps = values.steps
+        var room = limits.stepBytes - values.entryBytes - values.undoneBytes
         for offset in steps.indices where steps[offset].isReferenced {
             var step = steps[offset]
             guard let child = step.child.flatMap(slot(of:)).map({ slots[$0] }),
                 let result = child.rare?.values.result ?? stored.first(where: { $0.job.position == child.position })?.job.result,
                 result.count <= room
             else { continue }
-            (step.value, step.isReferenced) = (result, false)
+            step.value = result
+            step.isReferenced = false
             steps[offset] = step
             room -= result.count
         }

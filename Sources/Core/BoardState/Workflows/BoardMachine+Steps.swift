@@ -17,9 +17,11 @@ extension BoardMachine {
 
     func plan(_ command: WorkflowCommand) throws(JobboardError) -> Plan {
         switch command {
-        case .record(let want): try plan(want)
+        case .record(let want): try want.unread.isEmpty ? plan(want) : planReturn(want.unread, of: try held(want.claim))
         case .signal(let board, let target, let name, let value):
             try plan(JobSignal(name, value: value, sentOn: now), to: target, on: board)
+        case .send(let want): try plan(want)
+        case .emit(let want): try plan(want)
         case .restore(let board, let id, let reset, let revives): try planRestore(of: id, on: board, reset, revives: revives)
         case .continueWith(let claim, let details, let unread, let recordsErrors):
             .continueWith(
@@ -57,7 +59,9 @@ extension BoardMachine {
     }
 
     func checkRoom(for recording: Recording, in old: JobWorkflow.Values) throws(JobboardError) -> Int {
-        var (count, bytes, open) = (old.entryCount, old.entryBytes, old.steps.open.count)
+        var count = old.entryCount
+        var bytes = old.entryBytes
+        var open = old.steps.open.count
         for (new, offset) in recording.steps {
             if let offset { bytes -= old.steps[offset].byteCount } else { count += 1 }
             bytes += StateCost.step + new.name.utf8.count + new.value.count + ((new.signal ?? new.attemptOf)?.utf8.count ?? 0)
@@ -72,15 +76,22 @@ extension BoardMachine {
         return bytes
     }
 
-    mutating func record(_ recording: Recording, into events: inout [JobEvent]) -> Job {
-        let (slot, want) = (recording.slot, recording.want)
+    mutating func record(_ planned: Recording, into events: inout [JobEvent]) -> Job {
+        var recording = planned
+        let slot = recording.slot
+        let want = recording.want
         let children = carryOut(recording.calls, of: slot, on: want.boardOfChildren, into: &events)
         var values = slots[slot].workflow?.values ?? JobWorkflow.Values()
         if format.has(.attempts) { values.noteErrorRecording(of: want) }
-        var made = steps(of: recording, calling: children[...], inbox: &values.inbox)
+        if hasOutput(slot), let mark = settleOutput(by: recording) {
+            values.steps.append(numbered(mark, among: values.steps))
+            recording.bytes += mark.byteCount
+        }
+        var made = steps(of: recording, calling: children[...], in: &values)
         if want.isRace { race(&made, from: recording.steps.compactMap(\.offset).min() ?? values.steps.count) }
         for (step, reopened) in zip(made, recording.steps.map(\.offset)) {
-            let (step, offset) = (numbered(step, among: values.steps), reopened ?? values.steps.count)
+            let step = numbered(step, among: values.steps)
+            let offset = reopened ?? values.steps.count
             if reopened == nil {
                 values.steps.append(step)
             } else {
@@ -93,6 +104,12 @@ extension BoardMachine {
         if format.has(.limitsSinceProgress) { noteProgress(made, by: want, of: slots[slot], in: &values) }
         changeWorkflow(of: slot) { $0 = values }
         if !made.isEmpty, slots[slot].rank == 0 { setRank(1, of: slot) }
+        if format.has(.stepFailures) { noteFailures(among: made, of: slot, into: &events) }
+        for (new, _) in recording.steps {
+            if let answer = new.answer {
+                close(answer.request, of: slot, as: answer.refuses ? .refused : .answered, value: new.value)
+            }
+        }
         if let wait = want.wait {
             suspend(slot, for: wait, into: &events)
         } else if let reason = want.hold {
@@ -106,14 +123,19 @@ extension BoardMachine {
     }
 
     /// The new steps, settled as far as they can be.
-    private func steps(of recording: Recording, calling children: ArraySlice<Child>, inbox: inout [JobSignal]) -> [JobStep] {
-        var (children, bytes) = (children, recording.bytes + excessOfUndoneSteps(of: recording.slot))
+    private func steps(of recording: Recording, calling children: ArraySlice<Child>, in values: inout JobWorkflow.Values)
+        -> [JobStep]
+    {
+        var children = children
+        var bytes = recording.bytes + excessOfUndoneSteps(of: recording.slot)
         return recording.steps.enumerated().map { index, entry in
             var step = JobStep(entry.new, at: now)
             if case .attempt(let name, _, nil) = entry.new.action { step.until = endOfBackoff(of: name, in: recording.slot) }
             guard recording.winner ?? index == index else { return step }
-            if let name = step.signal, let oldest = inbox.firstIndex(where: { $0.name.hasSameBytes(as: name) }) {
-                step.settle(as: .done, value: inbox.remove(at: oldest).value, at: now)
+            if let name = step.signal, let oldest = values.inbox.firstIndex(where: { $0.name.hasSameBytes(as: name) }) {
+                let signal = values.inbox.remove(at: oldest)
+                step.take(signal, at: now)
+                values.lastPost = signal.post ?? values.lastPost
             } else if step.kind == .child, let child = children.popFirst() {
                 step = self.step(step, calling: child, besides: bytes)
                 bytes += step.value.count
@@ -133,7 +155,7 @@ extension BoardMachine {
     private func noteProgress(_ steps: [JobStep], by want: StepRequest, of job: JobRecord, in values: inout JobWorkflow.Values) {
         if want.isRace || steps.contains(where: \.isNewVersion) { values.needsRaces = true }
         if steps.contains(where: { !$0.isInternal }) {
-            values.overcome = Setbacks(failures: job.failureCount, lostClaims: job.lostClaimCount)
+            values.countsAtLastStep = FailureCounts(failures: job.failureCount, lostClaims: job.lostClaimCount)
             // The job has gone on after those errors.
             for offset in values.steps.indices where values.steps.unhandled > 0 && values.steps[offset].isUnhandled {
                 values.steps[offset].isUnhandled = false
@@ -153,7 +175,9 @@ extension BoardMachine {
     // MARK: Suspension
 
     private mutating func suspend(_ slot: Slot, for wait: StepWait, into events: inout [JobEvent]) {
-        let (owner, fence, now) = (slots.owner(of: slot), slots[slot].fence, now)
+        let owner = slots.owner(of: slot)
+        let fence = slots[slot].fence
+        let now = now
         endAttemptEarly(slot)
         changeWorkflow(of: slot) { values in
             let offsets = Set(wait.names.compactMap(values.steps.offset(of:)))
@@ -185,7 +209,8 @@ extension BoardMachine {
     /// Stores steps that were pending, and wakes the job if it has waited for them.
     mutating func settle(_ steps: [(step: JobStep, offset: Int)], of slot: Slot, into events: inout [JobEvent]) {
         let wasSuspended = slots[slot].isSuspended
-        var (values, names) = (slots[slot].workflow?.values ?? JobWorkflow.Values(), [String]())
+        var values = slots[slot].workflow?.values ?? JobWorkflow.Values()
+        var names = [String]()
         for (step, offset) in steps where values.steps[offset].state == .pending {
             store(numbered(step, among: values.steps), at: offset, of: slot, in: &values)
             if step.race != 0 { withdraw(race: step.race, of: slot, in: &values) }
@@ -216,7 +241,8 @@ extension BoardMachine {
 
     /// Keeps the job's timer and its board's count up to date, but not `calls`.
     mutating func changeWorkflow(of slot: Slot, _ change: (inout JobWorkflow.Values) -> Void) {
-        let (old, wasSuspended) = (slots[slot].stepDeadline, slots[slot].isSuspended)
+        let old = slots[slot].stepDeadline
+        let wasSuspended = slots[slot].isSuspended
         let wasHeld = slots[slot].errorRecording.hold != nil
         changeExtras(of: slot) { $0.workflow = JobWorkflow.changing($0.workflow, change) }
         boards[slots[slot].board].flow.suspended += (slots[slot].isSuspended ? 1 : 0) - (wasSuspended ? 1 : 0)
@@ -229,7 +255,8 @@ extension BoardMachine {
 
     /// Follows a change of state of a job with a workflow. `old` is nil for a new job, `new` for one that is purged.
     mutating func moveInWorkflow(_ slot: Slot, from old: JobState?, to new: JobState?) {
-        let (wasLive, isLive) = (old == .unclaimed || old == .claimed, new == .unclaimed || new == .claimed)
+        let wasLive = old == .unclaimed || old == .claimed
+        let isLive = new == .unclaimed || new == .claimed
         ranked.countClaim(of: slots[slot], (new == .claimed ? 1 : 0) - (old == .claimed ? 1 : 0))
         calls.move(slots[slot], in: slot, from: old, to: new)
         if wasLive != isLive, let due = slots[slot].stepDeadline.map({ timer(.step, $0, of: slot) }) {

@@ -42,6 +42,8 @@ struct CallIndex: Sendable {
     /// Whether any step waits for the child, even a step of a trashed job.
     func isAwaited(_ child: JobRecord) -> Bool { pendingEdges(of: child).contains { _ in true } }
 
+    func isAwaited(_ child: JobRecord, by caller: Slot) -> Bool { pendingEdges(of: child).contains { $0.slot == caller } }
+
     /// Whether an unclaimed or claimed job waits for the child.
     func isAwaitedOnBoard(_ child: Slot, in slots: JobSlots) -> Bool {
         pendingEdges(of: slots[child]).contains { slots[$0.slot].isOnBoard }

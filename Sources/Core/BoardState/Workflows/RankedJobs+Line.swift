@@ -93,7 +93,8 @@ extension NamedJobs {
 extension JobRecord {
     /// `next` gives the first job of an order after a place.
     fileprivate static func firstOfEachRank(_ next: (UInt64) -> (place: UInt64, slot: Slot)?) -> [Slot] {
-        var (found, after) = ([] as [Slot], 0 as UInt64)
+        var found = [] as [Slot]
+        var after = 0 as UInt64
         while let (place, slot) = next(after) {
             found.append(slot)
             guard place < Self.place(rank: 0, turn: 0) else { break }

@@ -1,6 +1,6 @@
 /// One write to the log's disk. Its parts take effect in this order: hard state, truncation or reset, entries.
 ///
-/// Writes are numbered from 1 and done in order; one sync can make many durable. Messages that depend on a write are held
+/// Writes are numbered from 1 and done in order; one sync can make many durable. Messages that depend on a write are deferred
 /// inside the replica until `persisted(upTo:)` reports its number.
 package struct LogWrite: Sendable, Equatable {
     package let number: UInt64

@@ -4,10 +4,10 @@ import DequeModule
 ///
 /// Entries up to and including `base` are compacted: a snapshot contains them, and only the summary of the last one is kept.
 package struct ReplicaLog: Sendable {
-    /// The last compacted entry, just before the first one held.
+    /// The last compacted entry, just before the first one kept.
     package private(set) var base: EntrySummary
     /// Entry i is at offset i - base.index - 1.
-    private var held: EntrySummaries
+    private var kept: EntrySummaries
     /// The entries from `cacheStart` on, with bytes.
     private var cache: Deque<Entry>
     private var cachedBytes: Int
@@ -15,7 +15,7 @@ package struct ReplicaLog: Sendable {
     /// `summaries`: of the entries after `base`; `tail`: the last entries of the log with their bytes.
     package init(base: EntrySummary = .beforeFirst, summaries: [EntrySummary] = [], tail: [Entry] = []) {
         self.base = base
-        held = EntrySummaries(summaries)
+        kept = EntrySummaries(summaries)
         self.cache = Deque(tail)
         cachedBytes = tail.reduce(0) { $0 + $1.block.count }
         if let last = tail.last {
@@ -23,11 +23,11 @@ package struct ReplicaLog: Sendable {
         }
     }
 
-    /// The summaries of the entries held, in order. O(n).
-    package var summaries: [EntrySummary] { (0..<held.count).map { held[$0] } }
+    /// The summaries of the entries kept, in order. O(n).
+    package var summaries: [EntrySummary] { (0..<kept.count).map { kept[$0] } }
 
-    package var lastIndex: LogIndex { base.index + LogIndex(held.count) }
-    package var last: EntrySummary { held.last ?? base }
+    package var lastIndex: LogIndex { base.index + LogIndex(kept.count) }
+    package var last: EntrySummary { kept.last ?? base }
     package var lastTerm: Term { last.term }
     package var lastDigest: Digest { last.digest }
     package var lastTime: UInt64 { last.time }
@@ -36,10 +36,10 @@ package struct ReplicaLog: Sendable {
     /// The first index whose bytes are in memory; one past the end when none are.
     package var cacheStart: LogIndex { lastIndex + 1 - LogIndex(cache.count) }
 
-    /// The summary of an entry held, or of `base`.
+    /// The summary of a kept entry, or of `base`.
     package func summary(at index: LogIndex) -> EntrySummary? {
         guard index >= base.index, index <= lastIndex else { return nil }
-        return index == base.index ? base : held[offset(of: index)]
+        return index == base.index ? base : kept[offset(of: index)]
     }
 
     private func offset(of index: LogIndex) -> Int { Int(index - base.index) - 1 }
@@ -55,24 +55,26 @@ package struct ReplicaLog: Sendable {
         return cache[Int(index - cacheStart)]
     }
 
-    /// The first index held with the same term as the entry at `index`.
+    /// The first kept index with the same term as the entry at `index`.
     func firstIndex(ofTermAt index: LogIndex) -> LogIndex {
         guard let term = term(at: index), index > base.index else { return index }
         // Terms never decrease along the log, so a binary search works.
-        var (low, high) = (base.index + 1, index)
+        var low = base.index + 1
+        var high = index
         while low < high {
             let middle = low + (high - low) / 2
-            if held[offset(of: middle)].term < term { low = middle + 1 } else { high = middle }
+            if kept[offset(of: middle)].term < term { low = middle + 1 } else { high = middle }
         }
         return low
     }
 
-    /// The last index held whose term is at most `term`; the base's when there is none.
+    /// The last kept index whose term is at most `term`; the base's when there is none.
     func lastIndex(ofTermAtMost term: Term) -> LogIndex {
-        var (low, high) = (base.index, lastIndex)
+        var low = base.index
+        var high = lastIndex
         while low < high {
             let middle = low + (high - low + 1) / 2
-            if held[offset(of: middle)].term <= term { low = middle } else { high = middle - 1 }
+            if kept[offset(of: middle)].term <= term { low = middle } else { high = middle - 1 }
         }
         return low
     }
@@ -95,7 +97,7 @@ package struct ReplicaLog: Sendable {
         invariant(entry.index == lastIndex + 1, "entry \(entry.index) can't follow \(lastIndex)")
         invariant(entry.parent == lastDigest, "entry \(entry.index) does not continue this history")
         invariant(entry.term >= lastTerm, "term \(entry.term) after \(lastTerm)")
-        held.append(entry.summary)
+        kept.append(entry.summary)
         cache.append(entry)
         cachedBytes += entry.block.count
     }
@@ -105,7 +107,7 @@ package struct ReplicaLog: Sendable {
         invariant(index > base.index && gone > 0, "nothing to cut off at \(index)")
         for entry in cache.suffix(gone) { cachedBytes -= entry.block.count }
         cache.removeLast(min(gone, cache.count))
-        held.removeLast(gone)
+        kept.removeLast(gone)
     }
 
     /// Removes the entries up to `index`, which a snapshot contains.
@@ -116,14 +118,14 @@ package struct ReplicaLog: Sendable {
             cachedBytes -= first.block.count
             cache.removeFirst()
         }
-        let newBase = held[offset(of: index)]
-        held.removeFirst(Int(index - base.index))
+        let newBase = kept[offset(of: index)]
+        kept.removeFirst(Int(index - base.index))
         base = newBase
     }
 
     /// Empties the log and lets it continue after an entry whose state was fetched as a snapshot.
     mutating func reset(to newBase: EntrySummary) {
-        held = EntrySummaries()
+        kept = EntrySummaries()
         cache.removeAll()
         cachedBytes = 0
         base = newBase

@@ -31,9 +31,16 @@ extension Configuration {
         guard let format = DataFormat(rawValue: UInt16(take(2))) else { return nil }
         self.format = format
         index = take(8)
-        (voters, oldVoters, wanted, leaving, removed) = (list(), list(), list(), list(), list())
+        voters = list()
+        oldVoters = list()
+        wanted = list()
+        leaving = list()
+        removed = list()
         learners = list().map { Learner(id: $0, nonce: UInt32(take(4))) }
-        if format >= .three { (began, mark) = (take(8), take(8)) }
+        if format >= .three {
+            began = take(8)
+            mark = take(8)
+        }
         guard isValid, self.bytes.elementsEqual(bytes) else { return nil }
     }
 }

@@ -87,7 +87,9 @@ package struct Configuration: Sendable, Equatable {
     /// Ends a change whose learners are still catching up. They are removed, since they may have run.
     package var cancelled: Configuration {
         var next = self
-        (next.wanted, next.learners, next.removed) = ([], [], (removed + learners.map(\.id)).sorted())
+        next.wanted = []
+        next.learners = []
+        next.removed = (removed + learners.map(\.id)).sorted()
         return next
     }
 
@@ -96,9 +98,17 @@ package struct Configuration: Sendable, Equatable {
         var next = self
         switch phase {
         case .stable: return nil
-        case .catchingUp: (next.oldVoters, next.voters, next.wanted, next.learners) = (voters, wanted, [], [])
-        case .joint: (next.oldVoters, next.leaving) = ([], oldVoters.filter { !voters.contains($0) })
-        case .leaving: (next.leaving, next.removed) = ([], (removed + leaving).sorted())
+        case .catchingUp:
+            next.oldVoters = voters
+            next.voters = wanted
+            next.wanted = []
+            next.learners = []
+        case .joint:
+            next.oldVoters = []
+            next.leaving = oldVoters.filter { !voters.contains($0) }
+        case .leaving:
+            next.leaving = []
+            next.removed = (removed + leaving).sorted()
         }
         return next
     }

@@ -5,7 +5,7 @@ package enum MemberTrouble: Sendable, Equatable {
     case shortOfDisk
     /// Its memory limit is too low for the state.
     case shortOfMemory
-    /// It has yet to copy parts of the archive from other members.
+    /// The member has yet to copy parts of the archive from other members.
     case lacksArchive
     /// Its wall clock is this many milliseconds ahead of the voters' median; negative if it is behind.
     case clock(Int64)

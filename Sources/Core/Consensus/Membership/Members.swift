@@ -6,7 +6,7 @@ package final class Members: Sendable {
     package let logged: LoggedConfigurations
     /// The members in force, sorted. This node need not be among them.
     let all: [NodeID]
-    /// The same without this node.
+    /// The members in force, without this node.
     package let peers: [NodeID]
     /// Each set of voters, as offsets in `all`.
     private let voterSets: [[Int]]
@@ -16,7 +16,8 @@ package final class Members: Sendable {
     let pendingIndex: LogIndex
 
     init(_ id: NodeID, _ logged: LoggedConfigurations) {
-        let (latest, all) = (logged.latest, logged.latest.members)
+        let latest = logged.latest
+        let all = logged.latest.members
         self.id = id
         self.logged = logged
         self.all = all

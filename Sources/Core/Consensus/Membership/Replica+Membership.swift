@@ -21,7 +21,8 @@ extension Replica {
         outputs.append(.reconfigured)
         guard case .leader(var leadership) = role else {
             // Votes were asked for under the old configuration.
-            return role = .follower
+            role = .follower
+            return
         }
         let unknown = Progress(next: log.lastIndex + 1, now: now.monotonic)
         leadership.followers = members.all.map { old.offset(of: $0).map { leadership.followers[$0] } ?? unknown }

@@ -28,7 +28,10 @@ struct EntrySummaries: Sendable {
     }
 
     mutating func removeFirst(_ gone: Int) {
-        guard gone < count else { return self = EntrySummaries() }
+        guard gone < count else {
+            self = EntrySummaries()
+            return
+        }
         removed += gone
         count -= gone
         pages.removeFirst(removed / Self.pageLength)
@@ -36,7 +39,10 @@ struct EntrySummaries: Sendable {
     }
 
     mutating func removeLast(_ gone: Int) {
-        guard gone < count else { return self = EntrySummaries() }
+        guard gone < count else {
+            self = EntrySummaries()
+            return
+        }
         count -= gone
         let end = removed + count
         pages.removeLast(pages.count - (end + Self.pageLength - 1) / Self.pageLength)

@@ -56,7 +56,7 @@ package struct MissingBlocks: Sendable, Equatable {
     var unplacedBlocks: [Digest: Found]
     /// The indexes of the missing blocks, ascending.
     package private(set) var indexes: ArraySlice<LogIndex> = []
-    /// Those whose digest is known.
+    /// The indexes of the missing blocks whose digest is known.
     private var named: ArraySlice<LogIndex> = []
 
     init(base: EntrySummary, slots: [Slot], unplacedBlocks: [Digest: Found]) {
@@ -219,7 +219,8 @@ extension ArraySlice<LogIndex> {
 
     /// The offset of the first element that is not less than `index`. The array must be sorted.
     func partitionPoint(_ index: LogIndex) -> Int {
-        var (low, high) = (startIndex, endIndex)
+        var low = startIndex
+        var high = endIndex
         while low < high {
             let middle = (low + high) / 2
             if self[middle] < index { low = middle + 1 } else { high = middle }

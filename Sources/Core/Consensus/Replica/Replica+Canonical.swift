@@ -71,13 +71,13 @@ extension Replica {
             hash.add(write.lastIndex)
             hash.add(ageClass(since: write.orderedAt))
         }
-        hash.add(UInt64(disk.held.count))
+        hash.add(UInt64(disk.deferred.count))
         // Messages that wait for the same write are sent together, so their order does not matter: sort them by receiver.
-        let order = disk.held.enumerated().map { (held: $1, key: ($1.number, name($1.to, names), $0)) }
-        for (held, _) in order.sorted(by: { $0.key < $1.key }) {
-            hash.add(disk.nextNumber - held.number)
-            hash.add(name(held.to, names))
-            held.message.encodeCanonically(round: 0, names, staleAge: settings.electionTimeout, into: &hash)
+        let order = disk.deferred.enumerated().map { (deferred: $1, key: ($1.number, name($1.to, names), $0)) }
+        for (deferred, _) in order.sorted(by: { $0.key < $1.key }) {
+            hash.add(disk.nextNumber - deferred.number)
+            hash.add(name(deferred.to, names))
+            deferred.message.encodeCanonically(round: 0, names, staleAge: settings.electionTimeout, into: &hash)
         }
     }
 

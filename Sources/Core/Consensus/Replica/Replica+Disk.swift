@@ -11,7 +11,7 @@ struct DiskOrder: Sendable {
         var isVote: Bool
     }
 
-    struct Held: Sendable {
+    struct DeferredMessage: Sendable {
         var number: UInt64
         var to: NodeID
         var message: Message
@@ -21,7 +21,7 @@ struct DiskOrder: Sendable {
     private(set) var durableIndex: LogIndex
     private(set) var nextNumber: UInt64 = 1
     private(set) var pending: Deque<Pending> = []
-    private(set) var held: Deque<Held> = []
+    private(set) var deferred: Deque<DeferredMessage> = []
     /// How long the last write took from its order, and when it became durable.
     private(set) var lastWrite: (duration: UInt64, end: UInt64) = (0, 0)
 
@@ -47,25 +47,25 @@ struct DiskOrder: Sendable {
     }
 
     /// Keeps a message until every write ordered so far is durable; returns false if no write is pending.
-    mutating func hold(_ message: Message, to peer: NodeID) -> Bool {
+    mutating func deferUntilDurable(_ message: Message, to peer: NodeID) -> Bool {
         guard let last = pending.last else { return false }
         // A leader repeats its question for as long as this disk hangs.
-        if let newest = held.last, newest.number == last.number, newest.to == peer, newest.message == message { return true }
-        held.append(Held(number: last.number, to: peer, message: message))
+        if let newest = deferred.last, newest.number == last.number, newest.to == peer, newest.message == message { return true }
+        deferred.append(DeferredMessage(number: last.number, to: peer, message: message))
         return true
     }
 
-    mutating func persisted(upTo number: UInt64, now: UInt64) -> [Held] {
+    mutating func persisted(upTo number: UInt64, now: UInt64) -> [DeferredMessage] {
         invariant(number < nextNumber, "write \(number) was never ordered")
         if let first = pending.first, first.number <= number { lastWrite = (now - first.orderedAt, now) }
         while let first = pending.first, first.number <= number {
             durableIndex = max(durableIndex, first.lastIndex)
             pending.removeFirst()
         }
-        var freed: [Held] = []
-        while let first = held.first, first.number <= number {
+        var freed: [DeferredMessage] = []
+        while let first = deferred.first, first.number <= number {
             freed.append(first)
-            held.removeFirst()
+            deferred.removeFirst()
         }
         return freed
     }
@@ -94,13 +94,13 @@ extension Replica {
 
     /// Sends a message that depends on the writes ordered so far, once they are durable.
     mutating func sendWhenDurable(_ message: Message, to peer: NodeID, _ outputs: inout [ReplicaOutput]) {
-        if !disk.hold(message, to: peer) { outputs.append(.send(to: peer, message)) }
+        if !disk.deferUntilDurable(message, to: peer) { outputs.append(.send(to: peer, message)) }
     }
 
     mutating func persisted(upTo number: UInt64, _ outputs: inout [ReplicaOutput]) {
         let hadPendingVote = disk.hasPendingVote
-        for held in disk.persisted(upTo: number, now: now.monotonic) where isStillRelevant(held.message) {
-            outputs.append(.send(to: held.to, held.message))
+        for deferred in disk.persisted(upTo: number, now: now.monotonic) where isStillRelevant(deferred.message) {
+            outputs.append(.send(to: deferred.to, deferred.message))
         }
         if hadPendingVote { voteWasSynced(after: disk.lastWrite.duration) }
         switch role {

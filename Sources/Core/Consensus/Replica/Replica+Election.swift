@@ -60,7 +60,7 @@ extension Replica {
         matchedThrough = 0
         setLeader(nil, because: isLeadershipTransfer ? .transfer : leaderLoss, &outputs)
         role = .candidate(Candidacy())
-        // Our own vote counts once it is durable, like any other. RequestVote is also held until then: if a voter loses the
+        // Our own vote counts once it is durable, like any other. RequestVote is also deferred until then: if a voter loses the
         // record of its answer, it finds our term here when it asks all peers during its repair (`PeerLogEnds`).
         persist(hardState: hardState, &outputs)
         let question = RequestVote(

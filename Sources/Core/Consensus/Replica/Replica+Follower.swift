@@ -85,7 +85,9 @@ extension Replica {
             outputs.append(contradiction("committed entry \(base.index) of term \(base.term)"))
             return nil
         }
-        (rest.previousIndex, rest.previousTerm, rest.previousDigest) = (base.index, base.term, base.digest)
+        rest.previousIndex = base.index
+        rest.previousTerm = base.term
+        rest.previousDigest = base.digest
         return rest
     }
 
@@ -104,12 +106,16 @@ extension Replica {
 
     /// The entries that this log does not have yet; nil if the entries are not a valid chain, or contradict this log.
     private mutating func newEntries(of append: AppendEntries, _ outputs: inout [ReplicaOutput]) -> ArraySlice<Entry>? {
-        var (index, parent, term) = (append.previousIndex, append.previousDigest, append.previousTerm)
+        var index = append.previousIndex
+        var parent = append.previousDigest
+        var term = append.previousTerm
         for entry in append.entries {
             guard entry.index == index + 1, entry.parent == parent, entry.term >= term, entry.term <= append.term else {
                 return nil
             }
-            (index, parent, term) = (entry.index, entry.digest, entry.term)
+            index = entry.index
+            parent = entry.digest
+            term = entry.term
         }
         var known = 0
         for entry in append.entries {

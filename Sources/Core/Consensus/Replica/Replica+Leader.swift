@@ -153,7 +153,10 @@ extension Replica {
         if case .durable = reply.result { leadership.followers[slot].lastContact = now.monotonic }
         switch reply.result {
         case .durable(let index):
-            guard acknowledge(index, &leadership.followers[slot], from, &outputs) else { return role = .leader(leadership) }
+            guard acknowledge(index, &leadership.followers[slot], from, &outputs) else {
+                role = .leader(leadership)
+                return
+            }
             switch leadership.followers[slot].mode {
             case .probing, .installing: leadership.followers[slot].mode = .streaming
             case .streaming, .loading: break

@@ -123,7 +123,8 @@ extension Replica {
     /// The offsets of the voters that could take over now.
     private func fitFollowers(_ leadership: Leadership) -> [Int] {
         members.voterOffsets.filter { slot in
-            let (node, follower) = (members.all[slot], leadership.followers[slot])
+            let node = members.all[slot]
+            let follower = leadership.followers[slot]
             return node != id && configuration.voters.contains(node) && isEligibleTransferee(node, follower)
                 && follower.match >= leadership.termStart
         }

@@ -3,7 +3,7 @@
 /// `step` takes one input and appends the resulting actions to `outputs`. It reads no clock, does no I/O, and takes random
 /// numbers only from its seed. Invalid messages are ignored; an impossible state halts the node.
 ///
-/// Votes and acknowledgements wait for the disk inside the replica: each is held with the number of the write that it depends
+/// Votes and acknowledgements wait for the disk inside the replica: each is deferred with the number of the write that it depends
 /// on, and sent when `persisted(upTo:)` reports that write.
 package struct Replica: Sendable {
     package internal(set) var members: Members

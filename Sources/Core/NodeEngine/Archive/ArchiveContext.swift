@@ -19,7 +19,7 @@ struct ArchiveContext: Sendable {
     var hasLeader = true
     /// The node's disk is nearly full.
     var isDiskShort = false
-    /// The folder has the format too. A node can apply the entry that raises it before its own disk has that entry.
+    /// The data folder durably has `format` too. A node can apply the entry that raises it before its own disk has that entry.
     var isFormatDurable = true
 
     var hasArchive: Bool { format.has(.archive) }

@@ -4,8 +4,8 @@ package import WireFormat
 /// What nodes tell each other about the archive. See `Docs/Formats/Archive.md`.
 package enum ArchiveMessage: Sendable, Equatable {
     case report(ArchiveReport)
-    case question(UInt64, JournalQuestion)
-    case answer(UInt64, JournalAnswer)
+    case question(UInt64, ArchiveQuestion)
+    case answer(UInt64, ArchiveAnswer)
 
     private enum Tag: UInt8 {
         case forward = 2
@@ -41,12 +41,12 @@ package enum ArchiveMessage: Sendable, Equatable {
         writer.u8(Tag.report.rawValue)
         writer.varint(report.position)
         writer.bool(report[.events].isBacklogged || report[.finished].isBacklogged)
-        for holding in ArchivePart.allCases.map({ report[$0] }) {
-            writer.positions(holding.held)
-            for number in [holding.end, holding.retired, holding.maxBytes, holding.maxAge, holding.expiry] {
+        for inventory in ArchivePart.allCases.map({ report[$0] }) {
+            writer.positions(inventory.readable)
+            for number in [inventory.end, inventory.retired, inventory.maxBytes, inventory.maxAge, inventory.expiry] {
                 writer.varint(number)
             }
-            writer.bool(holding.isShort)
+            writer.bool(inventory.isShort)
         }
         for number in [report.number, report.heard, report.clock, report.erased] { writer.varint(number) }
         writer.bool(report.wantsSync)
@@ -57,7 +57,7 @@ package enum ArchiveMessage: Sendable, Equatable {
         if let room = report.roomForResults { writer.varint(room) }
     }
 
-    private static func append(_ question: JournalQuestion, _ number: UInt64, to writer: inout ByteWriter) {
+    private static func append(_ question: ArchiveQuestion, _ number: UInt64, to writer: inout ByteWriter) {
         func head(_ tag: Tag) {
             writer.u8(tag.rawValue)
             writer.varint(number)
@@ -111,7 +111,7 @@ package enum ArchiveMessage: Sendable, Equatable {
         }
     }
 
-    private static func append(_ answer: JournalAnswer, _ number: UInt64, to writer: inout ByteWriter) {
+    private static func append(_ answer: ArchiveAnswer, _ number: UInt64, to writer: inout ByteWriter) {
         func head(_ tag: Tag) {
             writer.u8(tag.rawValue)
             writer.varint(number)
@@ -149,12 +149,14 @@ package enum ArchiveMessage: Sendable, Equatable {
     /// Accepts any bytes.
     package static func decode(_ bytes: UnsafeRawBufferPointer) throws(WireError) -> ArchiveMessage {
         var reader = ByteReader(bytes)
-        let (tag, number): (Tag, UInt64) = (try reader.tag("message about the archive"), try reader.varint())
+        let tag: Tag = try reader.tag("message about the archive")
+        let number: UInt64 = try reader.varint()
         let message: ArchiveMessage
         switch tag {
         case .report: message = .report(try report(at: number, &reader))
         case .forward:
-            let (positions, board) = (try reader.positions(), try reader.optionalString())
+            let positions = try reader.positions()
+            let board = try reader.optionalString()
             message = .question(
                 number, .forward(from: positions.lowerBound, end: positions.upperBound, board: board, try reader.filter()))
         case .back: message = .question(number, .back(from: try reader.varint(), limit: Int(try reader.varint32())))
@@ -165,22 +167,29 @@ package enum ArchiveMessage: Sendable, Equatable {
             let range = SearchRange(try reader.positions())
             message = .question(number, .finished(try search(&reader), range))
         case .scan:
-            let (positions, board, filter) = (try reader.positions(), try reader.string(), try reader.filter())
-            let (time, limit) = (JobTimestamp(milliseconds: try reader.signedVarint()), Int(try reader.varint32()))
+            let positions = try reader.positions()
+            let board = try reader.string()
+            let filter = try reader.filter()
+            let time = JobTimestamp(milliseconds: try reader.signedVarint())
+            let limit = Int(try reader.varint32())
             var scan = FinishedScan(board: board, filter: filter, time: time, limit: limit)
-            (scan.isNewestFirst, scan.shortID) = (try reader.bool(), try reader.bool() ? reader.varint32() : nil)
+            scan.isNewestFirst = try reader.bool()
+            scan.shortID = try reader.bool() ? reader.varint32() : nil
             message = .question(number, .scan(scan, positions))
         case .scanned:
-            var (next, jobs) = (try reader.varint(), [FinishedJob]())
+            let next = try reader.varint()
+            var jobs = [FinishedJob]()
             for _ in 0..<(try reader.count(minimumSize: 1, maximum: maxItems)) { jobs.append(try reader.finished()) }
             message = .answer(number, .scanned(jobs, next: next))
         case .copy: message = .question(number, .copy(try reader.archivePart(), try reader.positions()))
         case .events:
-            var (next, events) = (try reader.varint(), [JobEvent]())
+            let next = try reader.varint()
+            var events = [JobEvent]()
             for _ in 0..<(try reader.count(minimumSize: 1, maximum: maxItems)) { events.append(try reader.event()) }
             message = .answer(number, .events(events, next: next))
         case .records:
-            var (before, found) = (try reader.varint(), [FinishedJob?]())
+            let before = try reader.varint()
+            var found = [FinishedJob?]()
             for _ in 0..<(try reader.count(minimumSize: 1, maximum: maxItems)) {
                 found.append(try reader.bool() ? try reader.archived() : nil)
             }
@@ -200,16 +209,24 @@ package enum ArchiveMessage: Sendable, Equatable {
         // Whether any part is backlogged, which each part repeats below.
         _ = try reader.bool()
         for part in ArchivePart.allCases {
-            var holding = ArchiveReport.Holding()
-            (holding.held, holding.end) = (try reader.positions(maxRanges: maxItems), try reader.varint())
-            (holding.retired, holding.maxBytes) = (try reader.varint(), try reader.varint())
-            (holding.maxAge, holding.expiry, holding.isShort) = (try reader.varint(), try reader.varint(), try reader.bool())
-            report[part] = holding
+            var inventory = ArchiveReport.Inventory()
+            inventory.readable = try reader.positions(maxRanges: maxItems)
+            inventory.end = try reader.varint()
+            inventory.retired = try reader.varint()
+            inventory.maxBytes = try reader.varint()
+            inventory.maxAge = try reader.varint()
+            inventory.expiry = try reader.varint()
+            inventory.isShort = try reader.bool()
+            report[part] = inventory
         }
-        (report.number, report.heard) = (try reader.varint(), try reader.varint())
-        (report.clock, report.erased, report.wantsSync) = (try reader.varint(), try reader.varint(), try reader.bool())
+        report.number = try reader.varint()
+        report.heard = try reader.varint()
+        report.clock = try reader.varint()
+        report.erased = try reader.varint()
+        report.wantsSync = try reader.bool()
         for part in ArchivePart.allCases {
-            (report[part].synced, report[part].isBacklogged) = (try reader.positions(maxRanges: maxItems), try reader.bool())
+            report[part].synced = try reader.positions(maxRanges: maxItems)
+            report[part].isBacklogged = try reader.bool()
         }
         if reader.remaining > 0 { report.roomForResults = try reader.varint() }
         return report

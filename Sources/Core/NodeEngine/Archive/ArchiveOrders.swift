@@ -1,13 +1,14 @@
 package import BoardState
 package import Primitives
 
-/// What a node's files must know for their upkeep.
+/// The engine's instructions for one round of upkeep of the archive's files.
 package struct ArchiveOrders: Sendable {
     package struct Erasure: Sendable {
         package let hidden: HiddenJobs
-        /// Files that were swept before may have more hidden jobs now.
+        /// The erasure must start over, since files that it has passed may now have further jobs to erase.
         package var startsOver = false
-        /// Set while an operator waits. Damage at these positions will get no replacement, and is dropped.
+        /// Set while an operator waits for the erasure. Damaged blocks at these positions will never be repaired, and are
+        /// dropped.
         package var abandoned: PerPart<RangeSet<UInt64>>?
     }
 
@@ -15,7 +16,7 @@ package struct ArchiveOrders: Sendable {
     package let ends: PerPart<UInt64>
     /// The first positions that the cluster keeps.
     package let firsts: PerPart<UInt64>
-    /// What a limit that the cluster file doesn't set must be at least, in bytes.
+    /// The least size limit of each part, in bytes, if the cluster file sets none.
     package let inheritedBytes: PerPart<UInt64>
     /// The cluster's format is older than 7.
     package let mayGoBack: Bool
@@ -33,7 +34,7 @@ package struct ArchiveOrders: Sendable {
     package let allowsFastChecksums: Bool
 }
 
-/// What a round of upkeep tells only its own node.
+/// The result of a round of upkeep, as far as it isn't reported to the peers.
 package struct ArchiveProgress: Sendable, Equatable {
     /// Work is left that should not wait.
     package var hasMore = false
@@ -41,7 +42,7 @@ package struct ArchiveProgress: Sendable, Equatable {
     package var needsRoom = false
     /// The bytes that the disk has failed to write or to sync.
     package var stuck = PerPart(all: 0)
-    /// What can't be read after a failed sync.
+    /// The positions that can't be read after a failed sync.
     package var lostInSync = PerPart(all: RangeSet<UInt64>())
     package var erasure = ErasureProgress()
     /// When the oldest finished job in the files was consumed.
@@ -52,13 +53,13 @@ package struct ArchiveProgress: Sendable, Equatable {
 
 /// How far a node has removed purged jobs from its files.
 package struct ErasureProgress: Sendable, Equatable {
-    /// The files have no job that their marks before this position hide.
+    /// The files have no job whose purge mark is before this position.
     package var marked: UInt64 = 0
-    /// The same for the purges in the `PurgeLedger`.
+    /// The files have no job that the `PurgeLedger` lists as purged before this position.
     package var listed: UInt64 = 0
-    /// The files of events have no text of a job that their purges before this position cover.
+    /// The journal has no text of a job that was purged before this position.
     package var events: UInt64 = 0
-    /// Since the node started.
+    /// The bytes that erasure has rewritten since the node started.
     package var rewrittenBytes: UInt64 = 0
     /// Files have bytes that no read finds.
     package var hasSurplus = false
@@ -67,10 +68,12 @@ package struct ErasureProgress: Sendable, Equatable {
 
     package init() {}
 
-    /// For a node that stores no finished jobs.
+    /// The progress of a node that stores no finished jobs.
     package static var complete: ErasureProgress {
         var progress = ErasureProgress()
-        (progress.marked, progress.listed, progress.events) = (.max, .max, .max)
+        progress.marked = .max
+        progress.listed = .max
+        progress.events = .max
         return progress
     }
 }

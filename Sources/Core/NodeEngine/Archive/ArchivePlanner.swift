@@ -3,16 +3,17 @@ import Consensus
 
 /// Decides what the cluster keeps of one part of the archive, from what its members report. Only the leader uses it.
 struct ArchivePlanner: Sendable {
-    typealias Holding = ArchiveReport.Holding
+    typealias Inventory = ArchiveReport.Inventory
 
-    /// What no member seemed to hold, and since when. The reports are of different moments, so a copy may have been in flight.
+    /// The positions that no member seemed to have, and since when. The reports are of different moments, so a copy may have been
+    /// in flight.
     private var suspected: (positions: RangeSet<UInt64>, since: UInt64) = (RangeSet(), 0)
 
-    /// An operator has declared lost what silent members have. It holds until this time.
+    /// An operator has declared lost what silent members have. That expires at this time.
     var ignoresSilentUntil: UInt64 = 0
-    /// An operator has seen the loss of these positions. It holds until this time.
+    /// An operator has seen the loss of these positions. That expires at the given time.
     var acknowledgement: (positions: RangeSet<UInt64>, until: UInt64) = (RangeSet(), 0)
-    /// An operator wants the events of the purges before this position erased. It holds until this time.
+    /// An operator wants the events of the purges before this position erased. That expires at the given time.
     var erasure: (before: UInt64, until: UInt64) = (0, 0)
 
     struct Facts {
@@ -25,7 +26,9 @@ struct ArchivePlanner: Sendable {
 
     /// The plan to log; nil if there is none yet.
     mutating func plan(_ facts: Facts, now: UInt64, freshness: UInt64) -> ArchivePlan? {
-        let (old, reports, configuration) = (facts.survey.plan, facts.survey.holdings, facts.survey.configuration)
+        let old = facts.survey.plan
+        let reports = facts.survey.inventories
+        let configuration = facts.survey.configuration
         let voters = configuration.members.filter(configuration.isVoter)
         let areAllHeard = configuration.members.allSatisfy { reports[$0] != nil }
         var plan = old ?? ArchivePlan()
@@ -40,17 +43,17 @@ struct ArchivePlanner: Sendable {
                 ?? old?.limits.first { $0.node == voter.rawValue }
         }
         guard let end = reports.values.map(\.end).min(), !isFirst || plan.isKept else { return old }
-        let held = reports.values.reduce(into: RangeSet<UInt64>()) { $0.formUnion($1.held) }
-        let oldestHeld = held.ranges.first { $0.upperBound > plan.first }?.lowerBound ?? end
+        let readable = reports.values.reduce(into: RangeSet<UInt64>()) { $0.formUnion($1.readable) }
+        let oldestReadable = readable.ranges.first { $0.upperBound > plan.first }?.lowerBound ?? end
         // Before the first plan, nodes dropped their oldest files independently, and a silent member may still have them.
         let dropped =
             isFirst ? (areAllHeard ? end : facts.start) : Self.retired(by: voters.compactMap { reports[$0] }, plan.limits)
-        plan.begin(at: min(oldestHeld, dropped))
+        plan.begin(at: min(oldestReadable, dropped))
         // A node that was short of space may have an old file without the next ones, which the others have retired since.
-        if !isFirst, let gap = plan.kept(before: dropped).subtracting(held).ranges.last { plan.begin(at: gap.upperBound) }
+        if !isFirst, let gap = plan.kept(before: dropped).subtracting(readable).ranges.last { plan.begin(at: gap.upperBound) }
 
-        let missing = plan.wanted(before: end).subtracting(held)
-        plan.lost = plan.lost.subtracting(held).union(
+        let missing = plan.wanted(before: end).subtracting(readable)
+        plan.lost = plan.lost.subtracting(readable).union(
             confirm(areAllHeard || now < ignoresSilentUntil ? missing : RangeSet(), now: now, after: freshness))
         while plan.lost.ranges.count > ArchivePlan.maxLosses {
             let oldest = Array(plan.lost.ranges.prefix(2))
@@ -63,15 +66,16 @@ struct ArchivePlanner: Sendable {
         return isFirst && !missing.subtracting(plan.lost).isEmpty ? old : plan
     }
 
-    /// The position before which the most generous voter wants nothing. It is 0 while that voter is silent.
-    private static func retired(by voters: [Holding], _ limits: [ArchivePlan.Limits]) -> UInt64 {
-        let (bytes, age) = (limits.map(\.bytes).max(), limits.filter { $0.bytes > 0 }.map(\.age).max())
+    /// The position before which even the voter with the highest limits keeps nothing. It is 0 while that voter is silent.
+    private static func retired(by voters: [Inventory], _ limits: [ArchivePlan.Limits]) -> UInt64 {
+        let bytes = limits.map(\.bytes).max()
+        let age = limits.filter { $0.bytes > 0 }.map(\.age).max()
         if let retired = voters.filter({ $0.maxBytes == bytes && $0.maxAge == age }).map(\.retired).max() { return retired }
         // One may allow the most bytes, and another the most days.
         return voters.count < limits.count ? 0 : voters.filter { $0.maxBytes > 0 }.map(\.retired).min() ?? 0
     }
 
-    /// Returns those of the positions that have been missing long enough that all reports were made since.
+    /// Returns the positions that have been missing for so long that every member has reported since.
     private mutating func confirm(_ missing: RangeSet<UInt64>, now: UInt64, after freshness: UInt64) -> RangeSet<UInt64> {
         suspected.positions.formIntersection(missing)
         guard suspected.positions.isEmpty || now - suspected.since > freshness else { return RangeSet() }

@@ -6,19 +6,19 @@ import DequeModule
 /// core can drop what is safe elsewhere.
 struct ArchiveQueue: Sendable {
     let limit: Int
-    /// Beyond this, pages are dropped although no majority has them.
+    /// Beyond this many bytes, pages are dropped although no majority has them.
     private let ceiling: PerPart<Int>
-    private var waiting: Deque<JournalWork> = []
+    private var waiting: Deque<ArchiveWork> = []
     private var waitingBytes = PerPart(all: 0)
     /// The length of the details that waiting pages only refer to. Such a page holds up those behind it until they are read.
     private(set) var unreadBytes = 0
-    /// With the disk's thread.
+    /// The bytes that the disk's thread is writing.
     private var writingBytes = PerPart(all: 0)
-    /// What the disk has failed to write or to sync.
+    /// The bytes that the disk has failed to write or to sync.
     var stuckBytes = PerPart(all: 0)
     /// The position after the last page.
     private(set) var ends = PerPart<UInt64>(all: 0)
-    /// What was dropped at the ceiling or lost in a sync, so that only the log can rebuild it.
+    /// The positions that were dropped at the ceiling or lost in a sync, so that only the log can rebuild them.
     var overflow = PerPart(all: RangeSet<UInt64>())
     /// The number of pages that were dropped.
     private(set) var drops: UInt64 = 0
@@ -36,25 +36,26 @@ struct ArchiveQueue: Sendable {
 
     func isBacklogged(_ part: ArchivePart) -> Bool { 2 * bytes(of: part) > limit }
 
-    /// Enough is stuck that the peers should sync, so that it can be dropped before it holds back writes.
+    /// Whether enough bytes are stuck that the peers should sync. This node can then drop them before writes are refused.
     var hasMuchStuck: Bool { 8 * max(stuckBytes.events, stuckBytes.finished) > limit }
 
-    mutating func add(_ work: JournalWork, into effects: inout [EngineEffect]) {
+    mutating func add(_ work: ArchiveWork, into effects: inout [EngineEffect]) {
         guard let page = work.unfilledPage else { return append(work, into: &effects) }
         for part in page.split(atUnread: max(1, limit / 32)) { append(.store(part), into: &effects) }
     }
 
-    private mutating func append(_ work: JournalWork, into effects: inout [EngineEffect]) {
+    private mutating func append(_ work: ArchiveWork, into effects: inout [EngineEffect]) {
         if let (part, positions, bytes) = work.page {
             ends[part] = max(ends[part], positions.upperBound)
             guard self.bytes(of: part) <= ceiling[part] || positions.isEmpty else {
                 leaveToLog(RangeSet(positions), of: part, into: &effects)
-                return drops += 1
+                drops += 1
+                return
             }
             unreadBytes += work.unfilledPage?.unreadBytes ?? 0
             if unreadBytes == 0, waiting.isEmpty, fits(bytes, of: part) {
                 writingBytes[part] += bytes
-                return effects.append(.journal(work))
+                return effects.append(.archive(work))
             }
             waitingBytes[part] += bytes
         }
@@ -79,12 +80,16 @@ struct ArchiveQueue: Sendable {
 
     /// Drops the waiting pages that a majority has synced.
     mutating func drop(_ part: ArchivePart, onMajority safe: RangeSet<UInt64>, into effects: inout [EngineEffect]) {
-        var (dropped, freed, unread, count) = (RangeSet<UInt64>(), 0, 0, 0 as UInt64)
+        var dropped = RangeSet<UInt64>()
+        var freed = 0
+        var unread = 0
+        var count = 0 as UInt64
         waiting.removeAll { work in
             guard let page = work.page, page.part == part, !page.positions.isEmpty, RangeSet(page.positions).isSubset(of: safe)
             else { return false }
             dropped.insert(contentsOf: page.positions)
-            (freed, count) = (freed + page.bytes, count + 1)
+            freed = freed + page.bytes
+            count = count + 1
             unread += work.unfilledPage?.unreadBytes ?? 0
             return true
         }
@@ -103,10 +108,11 @@ struct ArchiveQueue: Sendable {
         unreadBytes == 0 ? nil : waiting.lazy.compactMap(\.unfilledPage).first.map { $0.positions.lowerBound - 1 }
     }
 
-    /// What to read for the next pages. Only so much at a time that reading alone causes no backlog.
+    /// The details to read for the next pages. They are few enough that reading alone causes no backlog.
     var nextReferences: [DetailsReference] {
         guard waiting.first?.unfilledPage != nil, 4 * writingBytes.finished <= limit else { return [] }
-        var (references, bytes) = ([DetailsReference](), 0)
+        var references = [DetailsReference]()
+        var bytes = 0
         for page in waiting.lazy.compactMap(\.unfilledPage) {
             references += page.references
             bytes += page.unreadBytes
@@ -117,7 +123,7 @@ struct ArchiveQueue: Sendable {
 
     /// Takes the details that `nextReferences` has named. A page that lacks some is left to be copied from a peer, if one has it.
     mutating func fill(
-        with found: [UInt64: [UInt8]], lost: Set<UInt64>, heldByPeers: RangeSet<UInt64>, into effects: inout [EngineEffect]
+        with found: [UInt64: [UInt8]], lost: Set<UInt64>, readableAtPeers: RangeSet<UInt64>, into effects: inout [EngineEffect]
     ) {
         var offset = 0
         while offset < waiting.count {
@@ -125,7 +131,7 @@ struct ArchiveQueue: Sendable {
             guard let page = waiting[offset].unfilledPage else { continue }
             let keys = page.references.map(\.key)
             guard keys.allSatisfy({ found[$0] != nil || lost.contains($0) }) else { break }
-            let isDropped = keys.contains(where: lost.contains) && RangeSet(page.positions).isSubset(of: heldByPeers)
+            let isDropped = keys.contains(where: lost.contains) && RangeSet(page.positions).isSubset(of: readableAtPeers)
             let end = page.positions.upperBound
             let new = isDropped ? FinishedPage(positions: end..<end, jobs: [], time: page.time) : page.filled(with: found)
             waiting[offset] = .store(new)
@@ -147,12 +153,12 @@ struct ArchiveQueue: Sendable {
                 waitingBytes[part] -= bytes
                 writingBytes[part] += bytes
             }
-            effects.append(.journal(waiting.removeFirst()))
+            effects.append(.archive(waiting.removeFirst()))
         }
     }
 }
 
-extension JournalWork {
+extension ArchiveWork {
     fileprivate var unfilledPage: FinishedPage? {
         if case .store(let page) = self, page.unreadBytes > 0 { page } else { nil }
     }

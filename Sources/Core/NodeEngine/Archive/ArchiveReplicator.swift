@@ -3,8 +3,8 @@ import Consensus
 import PeerProtocol
 import WireFormat
 
-/// A node's part in keeping the archive whole. It takes pages, ticks, and what its files and its peers report, and returns
-/// effects. Whatever the node's files discard, it has allowed. See `Docs/Design/Archive.md`.
+/// Keeps a node's archive complete. It takes pages, ticks, and the reports of the files and the peers, and returns effects. The
+/// files discard only what it allows. See `Docs/Design/Archive.md`.
 struct ArchiveReplicator: Sendable {
     private let interval: UInt64
     private var schedule = ArchiveSchedule()
@@ -19,38 +19,38 @@ struct ArchiveReplicator: Sendable {
     private var upkeepPosition: UInt64 = 0
     /// The position after the last snapshot that the node has installed. Its last report may be older.
     private var installed: UInt64 = 0
-    /// What the node's log last said.
+    /// The status that was last logged, so that only changes get a log line.
     private var logged = ArchiveStatus()
     /// No majority keeps up, so posts and consumes must wait.
-    private(set) var holdsBackWrites = false
+    private(set) var refusesWrites = false
     /// No reachable node has room to spare for finished jobs.
     private(set) var lacksRoom = false
-    /// What this node tells its peers of its disk.
+    /// The bytes that this node's disk has for further results, as reported to the peers.
     var roomForResults: UInt64?
 
-    /// `mark`: random, to tell this process's messages from an earlier one's.
-    init(id: NodeID, _ settings: EngineSettings, mark: UInt64) {
+    /// `nonce`: a random number that tells this process's messages from an earlier one's.
+    init(id: NodeID, _ settings: EngineSettings, nonce: UInt64) {
         interval = settings.archiveInterval
         queue = ArchiveQueue(settings)
-        reports = ArchiveReports(id: id, interval: interval, firstNumber: mark)
-        questions = PeerQuestions(settings, firstNumber: mark)
+        reports = ArchiveReports(id: id, interval: interval, firstNumber: nonce)
+        questions = PeerQuestions(settings, firstNumber: nonce)
         erasure = ErasureSchedule(settings)
     }
 
     // MARK: The node's files
 
     /// Queues a page or a read.
-    mutating func submit(_ work: JournalWork, into effects: inout [EngineEffect]) { queue.add(work, into: &effects) }
+    mutating func submit(_ work: ArchiveWork, into effects: inout [EngineEffect]) { queue.add(work, into: &effects) }
 
     /// Takes the details that `queue.nextReferences` has named.
     mutating func fillPages(
         with found: [UInt64: [UInt8]], lost: Set<UInt64>, peers: [NodeID], into effects: inout [EngineEffect]
     ) {
-        let held = lost.isEmpty ? [] : peers.compactMap { holding(.finished, of: $0)?.held }
-        queue.fill(with: found, lost: lost, heldByPeers: held.reduce(RangeSet()) { $0.union($1) }, into: &effects)
+        let readable = lost.isEmpty ? [] : peers.compactMap { inventory(.finished, of: $0)?.readable }
+        queue.fill(with: found, lost: lost, readableAtPeers: readable.reduce(RangeSet()) { $0.union($1) }, into: &effects)
     }
 
-    /// The peers don't know yet that a backlog has begun or ended.
+    /// Whether the peers don't know yet that a backlog has begun or ended.
     var hasNews: Bool {
         guard let reported = reports.ownBacklogs else { return false }
         return reported.events != queue.isBacklogged(.events) || reported.finished != queue.isBacklogged(.finished)
@@ -59,14 +59,14 @@ struct ArchiveReplicator: Sendable {
     /// Precondition: the node has submitted all its finished jobs. Returns the readers that no peer has answered in time.
     mutating func tick(
         _ context: ArchiveContext, hidden: (_ withSettings: Bool) -> HiddenJobs, into effects: inout [EngineEffect]
-    ) -> [JournalReads.Reader] {
+    ) -> [ArchiveReads.Reader] {
         let now = context.now.monotonic
         if now >= schedule.nextUpkeep ?? .max { startUpkeep(context, hidden: hidden, into: &effects) }
         if now >= schedule.nextReport, reports.own != nil {
             schedule.nextReport = now + interval
             sendReport(context, isPeriodic: true, into: &effects)
             logChanges(context, into: &effects)
-        } else if holdsBackWrites {
+        } else if refusesWrites {
             checkBacklogs(context)
         }
         return questions.tick(now: now, into: &effects)
@@ -75,10 +75,12 @@ struct ArchiveReplicator: Sendable {
     private mutating func startUpkeep(
         _ context: ArchiveContext, hidden: (_ withSettings: Bool) -> HiddenJobs, into effects: inout [EngineEffect]
     ) {
-        (schedule.nextUpkeep, upkeepPosition) = (nil, context.position)
+        schedule.nextUpkeep = nil
+        upkeepPosition = context.position
         guard context.recorded != nil else {
             var progress = ArchiveProgress()
-            (progress.erasure, progress.stuck) = (.complete, queue.stuckBytes)
+            progress.erasure = .complete
+            progress.stuck = queue.stuckBytes
             return tended(PerPart { .init(end: context.ends[$0]) }, progress, context, into: &effects)
         }
         let orders = ArchiveOrders(
@@ -89,7 +91,7 @@ struct ArchiveReplicator: Sendable {
             isFetching: questions.isFetching, erasure: erasure.takeOrders(context, hidden: hidden),
             erasedEvents: context.plans[.events]?.erased ?? 0,
             allowsFastChecksums: context.format.has(.fastChecksums) && context.isFormatDurable)
-        // It tells the files where their jobs should end, and so that they lack the last ones.
+        // An empty page tells the files where their jobs should end, and so that they lack the last ones.
         let end = context.ends.finished
         submit(.store(FinishedPage(positions: end..<end, jobs: [], time: context.time)), into: &effects)
         submit(.tend(orders), into: &effects)
@@ -100,19 +102,22 @@ struct ArchiveReplicator: Sendable {
     }
 
     mutating func tended(
-        _ holdings: PerPart<ArchiveReport.Holding>, _ progress: ArchiveProgress, _ context: ArchiveContext,
+        _ inventories: PerPart<ArchiveReport.Inventory>, _ progress: ArchiveProgress, _ context: ArchiveContext,
         into effects: inout [EngineEffect]
     ) {
-        let (old, now) = (reports.own, context.now.monotonic)
+        let old = reports.own
+        let now = context.now.monotonic
         var report = ArchiveReport()
-        (report.position, report.holdings) = (upkeepPosition, holdings)
+        report.position = upkeepPosition
+        report.inventories = inventories
         erasure.take(progress.erasure)
         schedule.nextUpkeep = progress.hasMore ? now : now + interval
         for part in ArchivePart.allCases {
             report[part].isBacklogged = old?[part].isBacklogged ?? false
             queue.leaveToLog(progress.lostInSync[part].subtracting(self.progress.lostInSync[part]), of: part, into: &effects)
         }
-        (self.progress, queue.stuckBytes) = (progress, progress.stuck)
+        self.progress = progress
+        queue.stuckBytes = progress.stuck
         reports.setOwn(report)
         if ArchivePart.allCases.contains(where: { old?[$0].isShort != report[$0].isShort }) {
             sendReport(context, into: &effects)
@@ -136,19 +141,22 @@ struct ArchiveReplicator: Sendable {
 
     /// The node continues from a peer's snapshot, so its log can rebuild nothing older.
     mutating func installedSnapshot(before position: UInt64) {
-        (installed, queue.overflow) = (position, PerPart(all: RangeSet()))
+        installed = position
+        queue.overflow = PerPart(all: RangeSet())
     }
 
     // MARK: Syncs and snapshots
 
     mutating func synced(
-        held: PerPart<RangeSet<UInt64>>, synced: PerPart<RangeSet<UInt64>>, stuck: PerPart<Int>, _ context: ArchiveContext,
+        readable: PerPart<RangeSet<UInt64>>, synced: PerPart<RangeSet<UInt64>>, stuck: PerPart<Int>, _ context: ArchiveContext,
         into effects: inout [EngineEffect]
     ) {
-        (syncs.ended, queue.stuckBytes) = (syncs.begun, stuck)
+        syncs.ended = syncs.begun
+        queue.stuckBytes = stuck
         if var report = reports.own {
             for part in ArchivePart.allCases {
-                (report[part].held, report[part].synced) = (held[part], synced[part])
+                report[part].readable = readable[part]
+                report[part].synced = synced[part]
                 report[part].end = max(report[part].end, syncs.ends[part])
             }
             reports.setOwn(report)
@@ -157,7 +165,7 @@ struct ArchiveReplicator: Sendable {
         if syncs.isWanted { _ = syncs.request(of: &queue, into: &effects) }
     }
 
-    /// No replay reaches behind a snapshot, so the pages before it must first be safe.
+    /// Returns what a snapshot must wait for. No replay reaches behind a snapshot, so the pages before it must first be safe.
     mutating func prepareSnapshot(now: UInt64, into effects: inout [EngineEffect]) -> SnapshotTicket {
         // The last report also covers what the replay at the start has written.
         let ends = PerPart { max(queue.ends[$0], reports.own?[$0].end ?? 0) }
@@ -167,9 +175,10 @@ struct ArchiveReplicator: Sendable {
         return ticket
     }
 
-    /// `isOwn`: otherwise it is a peer's, which has seen to its pages.
+    /// Whether the snapshot may go ahead. `isOwn`: false for a peer's snapshot, whose pages that peer has made safe.
     mutating func verdict(on ticket: SnapshotTicket, isOwn: Bool, _ context: ArchiveContext) -> SnapshotTicket.Verdict {
-        let (hasSynced, isLate) = (syncs.ended >= ticket.sync, context.now.monotonic >= ticket.deadline)
+        let hasSynced = syncs.ended >= ticket.sync
+        let isLate = context.now.monotonic >= ticket.deadline
         guard hasSynced || isLate && context.hasArchive else { return .wait }
         if hasSynced && !(isOwn && context.hasArchive) || ArchivePart.allCases.allSatisfy({ isSafe($0, ticket, context) }) {
             syncs.awaitedUntil = 0
@@ -183,10 +192,11 @@ struct ArchiveReplicator: Sendable {
     private mutating func isSafe(_ part: ArchivePart, _ ticket: SnapshotTicket, _ context: ArchiveContext) -> Bool {
         guard let own = reports.own?[part] else { return false }
         guard own.maxBytes > 0 else { return true }
-        let (plan, end) = (context.plans[part] ?? ArchivePlan(), ticket.ends[part])
+        let plan = context.plans[part] ?? ArchivePlan()
+        let end = ticket.ends[part]
         let safe = own.synced.union(reports.survey(part, context).syncedByMajority)
         queue.overflow[part].subtract(safe.union(plan.acknowledged).union(RangeSet(0..<max(plan.first, own.retired))))
-        let given = own.held.union(RangeSet(min(own.end, end)..<end)).union(queue.overflow[part])
+        let given = own.readable.union(RangeSet(min(own.end, end)..<end)).union(queue.overflow[part])
         return given.intersection(plan.wanted(before: end)).isSubset(of: safe)
     }
 
@@ -223,21 +233,21 @@ struct ArchiveReplicator: Sendable {
 
     private mutating func checkBacklogs(_ context: ArchiveContext) {
         let surveys = PerPart { reports.survey($0, context) }
-        holdsBackWrites = surveys.events.holdsBackWrites || surveys.finished.holdsBackWrites
+        refusesWrites = surveys.events.refusesWrites || surveys.finished.refusesWrites
         lacksRoom = surveys.finished.isShort
     }
 
     /// Returns the reader that a peer's answer is for, if any.
     mutating func take(
-        _ answer: JournalAnswer, _ number: UInt64, from peer: NodeID, into effects: inout [EngineEffect]
-    ) -> JournalReads.Reader? {
+        _ answer: ArchiveAnswer, _ number: UInt64, from peer: NodeID, into effects: inout [EngineEffect]
+    ) -> ArchiveReads.Reader? {
         if let work = questions.fill(with: answer, number) { submit(work, into: &effects) }
         return questions.reader(of: answer, number, from: peer)
     }
 
-    /// For a question that starts in a hole of this node. Returns false if it can't be asked.
+    /// Asks the peers a question that starts in a hole of this node's files. Returns false if that isn't possible.
     mutating func ask(
-        _ peers: [NodeID], _ question: JournalQuestion, for reader: JournalReads.Reader, now: UInt64,
+        _ peers: [NodeID], _ question: ArchiveQuestion, for reader: ArchiveReads.Reader, now: UInt64,
         into effects: inout [EngineEffect]
     ) -> Bool {
         questions.ask(peers, question, for: reader, now: now, into: &effects)
@@ -253,10 +263,11 @@ struct ArchiveReplicator: Sendable {
         let now = context.now.monotonic
         guard now >= schedule.nextPlan || isUrgent else { return nil }
         schedule.nextPlan = now + interval
-        var (plans, expiry) = ([(ArchivePart, ArchivePlan)](), UInt64.max)
+        var plans = [(ArchivePart, ArchivePlan)]()
+        var expiry = UInt64.max
         for part in ArchivePart.allCases {
             let survey = reports.survey(part, context)
-            expiry = survey.holdings.values.map(\.expiry).filter { $0 >= context.time }.reduce(expiry, min)
+            expiry = survey.inventories.values.map(\.expiry).filter { $0 >= context.time }.reduce(expiry, min)
             var facts = ArchivePlanner.Facts(survey: survey, start: start)
             if part == .finished, case let erased = erasedByAll(context), context.ledger.has(before: erased) {
                 facts.erased = erased
@@ -277,7 +288,7 @@ struct ArchiveReplicator: Sendable {
 
     // MARK: Operators
 
-    /// What only silent members may have counts as lost for a moment, or no longer.
+    /// Starts or stops treating as lost what only silent members may have. The declaration expires by itself.
     mutating func declareLost(_ isDeclared: Bool, now: UInt64) {
         for part in ArchivePart.allCases { planners[part].ignoresSilentUntil = isDeclared ? now + reports.freshness : 0 }
     }
@@ -289,20 +300,22 @@ struct ArchiveReplicator: Sendable {
     mutating func eraseEvents(before end: UInt64, now: UInt64) { planners[.events].erasure = (end, now + reports.freshness) }
 
     mutating func erase(through position: UInt64, _ context: ArchiveContext) -> ErasureSchedule.Answer {
-        erasure.request(through: position, until: context.now.monotonic + reports.freshness, reports.own?.holdings, context)
+        erasure.request(through: position, until: context.now.monotonic + reports.freshness, reports.own?.inventories, context)
     }
 
     // MARK: What the node knows
 
     /// The last report of a member, however old.
-    func holding(_ part: ArchivePart, of node: NodeID) -> ArchiveReport.Holding? { reports.last(of: node)?[part] }
+    func inventory(_ part: ArchivePart, of node: NodeID) -> ArchiveReport.Inventory? { reports.last(of: node)?[part] }
 
-    /// Nil for a silent peer.
+    func retiredByAllHeard(_ context: ArchiveContext) -> UInt64 { reports.survey(.finished, context).retired }
+
+    /// The room for results that a peer has reported; nil if it is silent.
     func roomForResults(of peer: NodeID, now: UInt64) -> UInt64? { reports.fresh(of: peer, now: now)?.roomForResults }
 
     /// Whether a member has recently reported that its disk has no room for more files.
     func isAnyMemberShort(_ context: ArchiveContext) -> Bool {
-        ArchivePart.allCases.contains { reports.survey($0, context).holdings.values.contains(where: \.isShort) }
+        ArchivePart.allCases.contains { reports.survey($0, context).inventories.values.contains(where: \.isShort) }
     }
 
     func reliablePositions(_ context: ArchiveContext) -> RangeSet<UInt64> { reports.survey(.finished, context).reliable }

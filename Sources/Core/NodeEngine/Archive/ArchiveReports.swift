@@ -4,15 +4,15 @@ import Consensus
 /// The last report of each member, this node's included.
 struct ArchiveReports: Sendable {
     let id: NodeID
-    /// Nil until the first round of upkeep has ended.
+    /// This node's report; nil until the first round of upkeep has ended.
     private(set) var own: ArchiveReport?
-    /// What it says of the disk's backlogs. Every turn looks at this.
+    /// Which parts `own` reports as backlogged. Kept apart, since every turn looks at it.
     private(set) var ownBacklogs: (events: Bool, finished: Bool)?
     private var others: PeerReports<ArchiveReport>
     /// Reports are numbered from here on, so that no echo of an earlier process fits.
     private let firstNumber: UInt64
     private var sent: UInt64 = 0
-    /// When it sent the first one.
+    /// When this node sent its first report.
     private var began: UInt64?
     /// The count of the first report that told of the present shortage.
     private var shortSince = PerPart<UInt64?>(all: nil)
@@ -20,7 +20,9 @@ struct ArchiveReports: Sendable {
     private var recentPositions: [UInt64] = []
 
     init(id: NodeID, interval: UInt64, firstNumber: UInt64) {
-        (self.id, others, self.firstNumber) = (id, PeerReports(interval: interval), firstNumber)
+        self.id = id
+        others = PeerReports(interval: interval)
+        self.firstNumber = firstNumber
     }
 
     var freshness: UInt64 { others.freshness }
@@ -30,15 +32,16 @@ struct ArchiveReports: Sendable {
     func fresh(of node: NodeID, now: UInt64) -> ArchiveReport? { node == id ? own : others.fresh(of: node, now: now) }
 
     func survey(_ part: ArchivePart, _ context: ArchiveContext) -> ArchiveSurvey {
-        var holdings: [NodeID: ArchiveReport.Holding] = [:]
-        for member in context.configuration.members { holdings[member] = fresh(of: member, now: context.now.monotonic)?[part] }
-        return ArchiveSurvey(configuration: context.configuration, plan: context.plans[part], holdings: holdings)
+        var inventories: [NodeID: ArchiveReport.Inventory] = [:]
+        for member in context.configuration.members { inventories[member] = fresh(of: member, now: context.now.monotonic)?[part] }
+        return ArchiveSurvey(configuration: context.configuration, plan: context.plans[part], inventories: inventories)
     }
 
     mutating func take(_ report: ArchiveReport, from peer: NodeID, now: UInt64) { others.take(report, from: peer, now: now) }
 
     mutating func setOwn(_ report: ArchiveReport) {
-        (own, ownBacklogs) = (report, (report[.events].isBacklogged, report[.finished].isBacklogged))
+        own = report
+        ownBacklogs = (report[.events].isBacklogged, report[.finished].isBacklogged)
         for part in ArchivePart.allCases { shortSince[part] = report[part].isShort ? shortSince[part] ?? sent + 1 : nil }
     }
 
@@ -50,15 +53,17 @@ struct ArchiveReports: Sendable {
         sent += 1
         began = began ?? context.now.monotonic
         if isPeriodic { recentPositions = recentPositions.suffix(2) + [report.position] }
-        (report.erased, report.wantsSync) = (erased, wantsSync)
-        (report.number, report.clock) = (firstNumber &+ sent, context.now.wall)
+        report.erased = erased
+        report.wantsSync = wantsSync
+        report.number = firstNumber &+ sent
+        report.clock = context.now.wall
         for peer in context.peers {
             report.heard = others[peer]?.report.number ?? 0
             effects.append(.archive(.report(report), to: peer))
         }
     }
 
-    /// What this node may let go of.
+    /// What this node may discard.
     ///
     /// Two nodes that run short at the same time must not each rely on the other's copy. So only the reports count that a peer
     /// has made after it heard of this node's shortage.
@@ -67,16 +72,16 @@ struct ArchiveReports: Sendable {
         var order = DiscardOrder()
         order.onMajority = survey.syncedByMajority
         guard let since = shortSince[part] else { return order }
-        let holders = survey.nodesWithRoom.compactMap { others[$0]?.report }
-        let copies = holders.filter { (since...max(since, sent)).contains($0.heard &- firstNumber) }.map { $0[part].synced }
+        let roomy = survey.nodesWithRoom.compactMap { others[$0]?.report }
+        let copies = roomy.filter { (since...max(since, sent)).contains($0.heard &- firstNumber) }.map { $0[part].synced }
         order.files = survey.positions(onMajorityOf: copies)
         order.withRoom = copies.reduce(RangeSet()) { $0.union($1) }
         // A node that has just started, or is cut off, knows nothing of the others' disks. Nor does it have to store anything.
         let hasWaited = context.now.monotonic - (began ?? context.now.monotonic) > 2 * freshness
-        let areAllHeard = survey.holdings.count == context.configuration.members.count
+        let areAllHeard = survey.inventories.count == context.configuration.members.count
         guard areAllHeard || hasWaited && context.hasLeader else { return order }
-        order.retired = RangeSet(0..<(holders.map { $0[part].retired }.min() ?? 0))
-        order.use = holders.isEmpty ? .neededArchive : holders.count < survey.majority ? .ordinary : .archive
+        order.retired = RangeSet(0..<(roomy.map { $0[part].retired }.min() ?? 0))
+        order.use = roomy.isEmpty ? .neededArchive : roomy.count < survey.majority ? .ordinary : .archive
         return order
     }
 
@@ -88,8 +93,8 @@ struct ArchiveReports: Sendable {
         let recent = recentPositions.first ?? .max
         var lacking: Set<NodeID> = []
         for part in ArchivePart.allCases {
-            let holdings = Dictionary(uniqueKeysWithValues: zip(reachable, reports.map { $0[part] }))
-            let survey = ArchiveSurvey(configuration: context.configuration, plan: context.plans[part], holdings: holdings)
+            let inventories = Dictionary(uniqueKeysWithValues: zip(reachable, reports.map { $0[part] }))
+            let survey = ArchiveSurvey(configuration: context.configuration, plan: context.plans[part], inventories: inventories)
             lacking.formUnion(survey.lacking(among: reachable))
             lacking.formUnion(zip(reachable, reports).filter { $1[part].maxBytes > 0 && $1.position < recent }.map(\.0))
         }

@@ -13,9 +13,9 @@ struct ArchiveScan: Sendable {
 
     let purpose: Purpose
     let scan: FinishedScan
-    /// What is left.
+    /// The positions that remain to be scanned.
     let positions: Range<UInt64>
-    /// What was lost when the step began. It may have been found again by its end.
+    /// The positions that were lost when the step began. They may be found again before it ends.
     var lost = RangeSet<UInt64>()
 
     var client: ClientReference {
@@ -30,22 +30,22 @@ struct ArchiveScan: Sendable {
         switch purpose {
         case .purge: false
         case .preview: jobs.contains { $0.job.omittedSteps > 0 }
-        case .list: true
+        case .list(_, let query): !query.isBrief
         }
     }
 }
 
 extension ClientReference {
-    /// For work that no client waits for.
+    /// Stands in for a client in work that no client waits for.
     static let own = ClientReference(connection: .max, request: 0)
 }
 
 // A step first scans for jobs that match, and then looks up their ids, which leaves out purged and earlier runs.
 extension ArchiveScan {
-    static func list(_ query: JobsQuery, _ client: ClientReference, _ context: JournalContext) -> JournalStep {
+    static func list(_ query: JobsQuery, _ client: ClientReference, _ context: ArchiveReadContext) -> ArchiveStep {
         do throws(JobboardError) {
             let positions = try context.state.machine.storedPositions(for: query)
-            if context.awaitsPlan { throw JournalContext.noPlanYet }
+            if context.awaitsPlan { throw ArchiveReadContext.noPlanYet }
             let time = max(context.state.machine.now, context.time)
             var scan = FinishedScan(board: query.board, filter: query.filter, time: time, limit: min(query.limit, 1000))
             scan.isNewestFirst = true
@@ -58,36 +58,46 @@ extension ArchiveScan {
     }
 
     /// Nil if none of the positions is kept.
-    func question(_ context: JournalContext) -> JournalQuestion? {
+    func question(_ context: ArchiveReadContext) -> ArchiveQuestion? {
         let ranges = context.archived(.finished, in: positions).ranges
         return (scan.isNewestFirst ? ranges.last : ranges.first).map { .scan(scan, $0) }
     }
 
-    func take(_ answer: JournalAnswer, _ context: JournalContext) -> JournalStep {
+    func take(_ answer: ArchiveAnswer, _ context: ArchiveReadContext) -> ArchiveStep {
         guard case .scanned(let jobs, let next) = answer, positions.contains(scan.isNewestFirst ? next : next &- 1) else {
             return fail(context)
         }
         guard !jobs.isEmpty else { return end(matching: [], newest: [], next: next, context) }
+        return lookUp(jobs, on: scan.isOfAllBoards ? nil : scan.board, next: next, context)
+    }
+
+    private func lookUp(_ jobs: [FinishedJob], on board: String?, next: UInt64, _ context: ArchiveReadContext) -> ArchiveStep {
         let keys = jobs.map { FinishedSearch.Key.job(.init(id: $0.job.id)) }
-        let search = FinishedSearch(board: scan.board, keys: keys, isOutline: !needsBodies(of: jobs))
+        let search = FinishedSearch(board: board, keys: keys, isOutline: !needsBodies(of: jobs))
         let before = context.state.machine.lastPosition + 1
         return .resume(.finished(FinishedRead(search, before: before, for: .scanned(self, jobs, next: next), client)))
     }
 
     /// A purge waits until the positions can be read, so it never ends without them.
-    func fail(_ context: JournalContext) -> JournalStep {
+    func fail(_ context: ArchiveReadContext) -> ArchiveStep {
         guard case .purge(_, let term) = purpose else { return .reply(.failed(context.unreadable(.finished)), to: client) }
         return .end(.retryPurge(term: term))
     }
 
     /// For a step that has no question.
-    func end(_ context: JournalContext) -> JournalStep {
+    func end(_ context: ArchiveReadContext) -> ArchiveStep {
         end(matching: [], newest: [], next: scan.isNewestFirst ? positions.lowerBound : positions.upperBound, context)
     }
 
     /// `newest`: the newest record of each matching job's id, as far as they fit into an answer.
-    func end(matching jobs: [FinishedJob], newest: [FinishedJob?], next: UInt64, _ context: JournalContext) -> JournalStep {
+    func end(matching jobs: [FinishedJob], newest: [FinishedJob?], next: UInt64, _ context: ArchiveReadContext) -> ArchiveStep {
         var next = next
+        var newest = newest
+        // An id may have a newer job on another board. Such an id starts a step of its own, which names its board.
+        if let other = newest.indices.first(where: { newest[$0]?.job.board ?? jobs[$0].job.board != jobs[$0].job.board }) {
+            if other == 0 { return lookUp([jobs[0]], on: jobs[0].job.board, next: jobs[0].consumed, context) }
+            newest.removeLast(newest.count - other)
+        }
         if newest.count < jobs.count { next = jobs[newest.count].consumed + (scan.isNewestFirst ? 1 : 0) }
         let current = zip(jobs, newest).compactMap { job, newest in newest?.consumed == job.consumed ? (job, newest) : nil }
         let lost = self.lost.union(context.lostFinished)
@@ -102,7 +112,7 @@ extension ArchiveScan {
         case .list(let client, let query):
             var page = JobsPage(jobs: [], cursor: nil, position: context.state.machine.lastPosition)
             var searched = positions
-            for record in current.compactMap(\.1) {
+            for record in query.isBrief ? current.map(\.0) : current.compactMap(\.1) {
                 var job = record.job
                 let match = context.state.machine.match(of: job, at: context.time)
                 guard match == .inMemory || match == .onlyStored else { continue }

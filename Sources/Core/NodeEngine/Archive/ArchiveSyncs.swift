@@ -4,9 +4,9 @@ import BoardRules
 struct ArchiveSyncs: Sendable {
     private(set) var begun: UInt64 = 0
     var ended: UInt64 = 0
-    /// Another must follow the running one.
+    /// Another sync must follow the running one.
     private(set) var isWanted = false
-    /// The running one covers the positions before these.
+    /// The running sync covers the positions before these.
     private(set) var ends = PerPart<UInt64>(all: 0)
     /// A snapshot is waiting until this time.
     var awaitedUntil: UInt64 = 0
@@ -15,7 +15,8 @@ struct ArchiveSyncs: Sendable {
     mutating func request(of queue: inout ArchiveQueue, into effects: inout [EngineEffect]) -> UInt64 {
         isWanted = begun > ended
         guard !isWanted else { return begun + 1 }
-        (begun, ends) = (begun + 1, queue.ends)
+        begun = begun + 1
+        ends = queue.ends
         queue.add(.sync, into: &effects)
         return begun
     }

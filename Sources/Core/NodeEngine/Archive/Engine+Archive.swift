@@ -7,13 +7,17 @@ import WireFormat
 extension Engine {
     var archiveContext: ArchiveContext {
         var context = ArchiveContext(now: turn.now, configuration: replica.configuration, peers: replica.peers)
-        (context.format, context.plans, context.ledger) = (state.machine.format, state.machine.archive, state.machine.purges)
-        (context.position, context.recorded) = (state.machine.lastPosition, state.history.unrecorded)
+        context.format = state.machine.format
+        context.plans = state.machine.archive
+        context.ledger = state.machine.purges
+        context.position = state.machine.lastPosition
+        context.recorded = state.recentEvents.unrecorded
         context.time = UInt64(clamping: state.machine.now.milliseconds)
         context.lastEvent =
-            state.history.count > 0
-            ? UInt64(clamping: state.history[state.history.nextPosition - 1].time.milliseconds) : context.time
-        (context.hasLeader, context.isDiskShort) = (replica.leader != nil, replica.headroom != .ample)
+            state.recentEvents.count > 0
+            ? UInt64(clamping: state.recentEvents[state.recentEvents.nextPosition - 1].time.milliseconds) : context.time
+        context.hasLeader = replica.leader != nil
+        context.isDiskShort = replica.headroom != .ample
         context.isFormatDurable = replica.durableIndex >= state.configuration?.index ?? 0
         return context
     }
@@ -27,7 +31,7 @@ extension Engine {
     /// Called on each tick from format 4 on.
     mutating func tendArchive() {
         // The files learn from the PURGED events what to erase, so they can't wait for a full page.
-        if state.history.unrecorded ?? .max < erasedEvents, let page = state.takePage(onlyFull: false) {
+        if state.recentEvents.unrecorded ?? .max < erasedEvents, let page = state.takePage(onlyFull: false) {
             archive.submit(.write(page), into: &effects)
         }
         if state.machine.format >= .seven { archive.roomForResults = roomForResults }
@@ -42,7 +46,7 @@ extension Engine {
         }
         switch message {
         case .report(let report): archive.take(report, from: peer, archiveContext, into: &effects)
-        case .question(let number, let question): perform(journal.add(question, number: number, from: peer))
+        case .question(let number, let question): perform(archiveRequests.add(question, number: number, from: peer))
         case .answer(let number, let answer):
             if let reader = archive.take(answer, number, from: peer, into: &effects) { take(answer, for: reader) }
         }
@@ -59,7 +63,7 @@ extension Engine {
     /// As far as this node knows, no member stores finished jobs.
     var hasNoStoredJobs: Bool {
         state.machine.hasArchive && state.machine.finished == nil && archivePlan(.finished) == nil
-            && replica.peers.allSatisfy { archive.holding(.finished, of: $0)?.maxBytes ?? 0 == 0 }
+            && replica.peers.allSatisfy { archive.inventory(.finished, of: $0)?.maxBytes ?? 0 == 0 }
     }
 
     // MARK: The leader's part
@@ -91,7 +95,7 @@ extension Engine {
         case let command where command.feedsArchive: refuse(write.client, Self.archiveIsBehind, over: .journalQueueBytes)
         // Without a plan, it would skip the archive.
         case .startBulk(let want) where want.purgesComplete && awaitsArchivePlan:
-            reply(.failed(JournalContext.noPlanYet), to: write.client)
+            reply(.failed(ArchiveReadContext.noPlanYet), to: write.client)
         default: return false
         }
         return true
@@ -104,7 +108,7 @@ extension Engine {
 
     func addArchive(to status: inout NodeStatus) {
         status.archive = archive.status(archiveContext)
-        if let skip = state.machine.archive[.events]?.skipped.ranges.last, skip.upperBound == state.history.nextPosition {
+        if let skip = state.machine.archive[.events]?.skipped.ranges.last, skip.upperBound == state.recentEvents.nextPosition {
             status.archive.lastBeforeRestore = skip.lowerBound - 1
         }
         // A restore's jump is no gap.
@@ -118,6 +122,7 @@ extension Command {
     var feedsArchive: Bool {
         switch self {
         case .post, .consume: true
+        case .workflow(.send(let want)): want.post != nil
         default: false
         }
     }

@@ -7,14 +7,14 @@ struct ErasureSchedule: Sendable {
     enum Answer: Sendable, Equatable {
         case done
         case waiting
-        /// It takes an operator to go on. The text follows the node's name.
+        /// The erasure can't go on without an operator. The text says why, and is printed after the node's name.
         case refused(String)
     }
 
     /// Unless an operator waits, rewriting averages at most this many bytes per millisecond.
     private static let rate: UInt64 = 1 << 10
 
-    /// Between looks for purged jobs, and at least between passes that rewrite files.
+    /// In milliseconds: the pause between searches for purged jobs, and the least pause between passes that rewrite files.
     private let pauses: (idle: UInt64, busy: UInt64)
     private var nextPass: UInt64 = 0
     private(set) var progress = ErasureProgress()
@@ -29,20 +29,25 @@ struct ErasureSchedule: Sendable {
 
     init(_ settings: EngineSettings) { pauses = (20 * settings.archiveInterval, settings.erasurePause) }
 
-    /// What the next round of upkeep should erase; nil if it is not time for that. While an operator waits, it is also what
-    /// settings hide, and lost damage.
+    /// What the next round of upkeep should erase; nil if no erasure is due. While an operator waits, that includes the jobs that
+    /// boards' settings hide, and damaged blocks that can't be repaired.
     mutating func takeOrders(_ context: ArchiveContext, hidden: (_ withSettings: Bool) -> HiddenJobs) -> ArchiveOrders.Erasure? {
         let now = context.now.monotonic
-        let (isAsked, rewritten) = (isRequested(at: now), progress.rewrittenBytes - lastPass.rewrittenBytes)
+        let isAsked = isRequested(at: now)
+        let rewritten = progress.rewrittenBytes - lastPass.rewrittenBytes
         // A purge is how an operator makes room on a full disk.
         let isRested = rewritten == 0 || context.isDiskShort || now - lastPass.time >= max(pauses.busy, rewritten / Self.rate)
         guard now >= nextPass, isAsked || isRested else { return nil }
-        (nextPass, lastPass) = (now + pauses.idle, (now, progress.rewrittenBytes))
+        nextPass = now + pauses.idle
+        lastPass = (now, progress.rewrittenBytes)
         var orders = ArchiveOrders.Erasure(hidden: hidden(isAsked))
         guard isAsked else { return orders }
         orders.abandoned = PerPart { context.plan($0).map { $0.lost.union(RangeSet(0..<$0.first)) } ?? RangeSet() }
         orders.startsOver = isNew
-        if isNew { (isNew, progress.marked) = (false, 0) }
+        if isNew {
+            isNew = false
+            progress.marked = 0
+        }
         return orders
     }
 
@@ -55,24 +60,28 @@ struct ErasureSchedule: Sendable {
     }
 
     /// The node's files have no job that was purged before this position, nor will they get one from a peer.
-    func erased(_ own: ArchiveReport.Holding, _ context: ArchiveContext) -> UInt64 {
+    func erased(_ own: ArchiveReport.Inventory, _ context: ArchiveContext) -> UInt64 {
         let plan = context.plans[.finished] ?? ArchivePlan()
         guard own.holes(in: plan).isSubset(of: plan.lost), progress.unreadFile == nil else { return 0 }
-        let unknown = Self.missingMarks(own, plan, before: own.end).intersection(context.ledger.overflow)
+        let unknown = Self.missingPurgeMarks(own, plan, before: own.end).intersection(context.ledger.overflow)
         return min(progress.marked, progress.listed, own.end, unknown.ranges.first?.lowerBound ?? .max)
     }
 
     /// Takes an operator's request, which lasts until `end`.
     mutating func request(
-        through position: UInt64, until end: UInt64, _ holdings: PerPart<ArchiveReport.Holding>?, _ context: ArchiveContext
+        through position: UInt64, until end: UInt64, _ inventories: PerPart<ArchiveReport.Inventory>?, _ context: ArchiveContext
     ) -> Answer {
-        if position > requested { (requested, isNew) = (position, true) }
-        guard let own = holdings?.finished, let events = holdings?.events else { return .waiting }
+        if position > requested {
+            requested = position
+            isNew = true
+        }
+        guard let own = inventories?.finished, let events = inventories?.events else { return .waiting }
         if let name = progress.unreadFile {
             return .refused("can't read its file \(name): repair or delete it, and restart the node")
         }
-        let missing = context.plan(.finished).map { Self.missingMarks(own, $0, before: position + 1) } ?? RangeSet()
-        let (plan, isListed) = (context.plans[.finished] ?? ArchivePlan(), context.format.has(.purgeLedger))
+        let missing = context.plan(.finished).map { Self.missingPurgeMarks(own, $0, before: position + 1) } ?? RangeSet()
+        let plan = context.plans[.finished] ?? ArchivePlan()
+        let isListed = context.format.has(.purgeLedger)
         let unknown = isListed ? missing.intersection(context.ledger.uncovered) : missing
         if own.isShort, !unknown.isSubset(of: plan.lost) { return .refused("has no space to copy the archive") }
         if isListed, !unknown.intersection(plan.lost).isSubset(of: plan.acknowledged) {
@@ -84,16 +93,20 @@ struct ErasureSchedule: Sendable {
         }
         let isErased = min(progress.marked, progress.listed) > position && !progress.hasSurplus && !isNew
         let eventPlan = context.plans[.events] ?? ArchivePlan()
-        let lacksPurges = !Self.missingMarks(events, eventPlan, before: eventPlan.erased).isSubset(of: eventPlan.lost)
+        let lacksPurges = !Self.missingPurgeMarks(events, eventPlan, before: eventPlan.erased).isSubset(of: eventPlan.lost)
         if lacksPurges, events.isShort { return .refused("has no space to copy the archive") }
         let areEventsErased = !lacksPurges && progress.events >= eventPlan.erased
         if isErased, areEventsErased, own.isShort || missing.isSubset(of: plan.lost) { return .done }
-        (nextPass, requestEnd) = (0, end)
+        nextPass = 0
+        requestEnd = end
         return .waiting
     }
 
     /// The positions that a node lacks although it has older ones, whose jobs may have been purged there.
-    private static func missingMarks(_ own: ArchiveReport.Holding, _ plan: ArchivePlan, before end: UInt64) -> RangeSet<UInt64> {
-        plan.wanted(before: end).subtracting(RangeSet(0..<(own.held.ranges.first?.lowerBound ?? end))).subtracting(own.held)
+    private static func missingPurgeMarks(_ own: ArchiveReport.Inventory, _ plan: ArchivePlan, before end: UInt64) -> RangeSet<
+        UInt64
+    > {
+        plan.wanted(before: end).subtracting(RangeSet(0..<(own.readable.ranges.first?.lowerBound ?? end))).subtracting(
+            own.readable)
     }
 }

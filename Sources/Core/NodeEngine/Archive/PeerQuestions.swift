@@ -7,16 +7,16 @@ struct PeerQuestions: Sendable {
     private struct Fetch: Sendable {
         let part: ArchivePart
         let peer: NodeID
-        /// What is left.
+        /// The positions that remain to be fetched.
         var hole: Range<UInt64>
-        /// Of the question; nil while its answer is being stored.
+        /// The question's number; nil while its answer is being stored.
         var number: UInt64?
         var deadline: UInt64 = 0
     }
 
     private struct Read: Sendable {
-        let reader: JournalReads.Reader
-        let question: JournalQuestion
+        let reader: ArchiveReads.Reader
+        let question: ArchiveQuestion
         let deadline: UInt64
         /// The peers that had no answer. They may just have been behind, and are asked again at `retry`.
         var lacking: [NodeID] = []
@@ -37,15 +37,17 @@ struct PeerQuestions: Sendable {
 
     /// `firstNumber`: random, so that no answer to an earlier process fits.
     init(_ settings: EngineSettings, firstNumber: UInt64) {
-        (interval, maxReads, reads) = (settings.archiveInterval, settings.journalHistories, OpenQuestions(after: firstNumber))
+        interval = settings.archiveInterval
+        maxReads = settings.journalHistories
+        reads = OpenQuestions(after: firstNumber)
     }
 
     var isFetching: Bool { fetch != nil }
 
     /// Returns the readers whose time is up.
-    mutating func tick(now: UInt64, into effects: inout [EngineEffect]) -> [JournalReads.Reader] {
+    mutating func tick(now: UInt64, into effects: inout [EngineEffect]) -> [ArchiveReads.Reader] {
         if let fetch, fetch.number != nil, now >= fetch.deadline { self.fetch = nil }
-        var expired: [JournalReads.Reader] = []
+        var expired: [ArchiveReads.Reader] = []
         for number in reads.numbers {
             guard let read = reads[number], now >= min(read.deadline, read.retry) else { continue }
             guard now < read.deadline else {
@@ -61,7 +63,7 @@ struct PeerQuestions: Sendable {
     }
 
     /// Returns the work that stores the answer, if it belongs to the fetch.
-    mutating func fill(with answer: JournalAnswer, _ number: UInt64) -> JournalWork? {
+    mutating func fill(with answer: ArchiveAnswer, _ number: UInt64) -> ArchiveWork? {
         guard let current = fetch, current.number == number else { return nil }
         guard case .blocks(let blocks) = answer else {
             fetch = nil
@@ -72,7 +74,7 @@ struct PeerQuestions: Sendable {
     }
 
     /// Returns the reader that the answer is for, unless it is of no use.
-    mutating func reader(of answer: JournalAnswer, _ number: UInt64, from peer: NodeID) -> JournalReads.Reader? {
+    mutating func reader(of answer: ArchiveAnswer, _ number: UInt64, from peer: NodeID) -> ArchiveReads.Reader? {
         guard answer == .missing || answer == .unavailable else { return reads.take(number)?.reader }
         if reads[number]?.lacking.contains(peer) == false { reads[number]?.lacking.append(peer) }
         return nil
@@ -80,12 +82,12 @@ struct PeerQuestions: Sendable {
 
     /// Returns false if there are no peers, or too many questions.
     mutating func ask(
-        _ peers: [NodeID], _ question: JournalQuestion, for reader: JournalReads.Reader, now: UInt64,
+        _ peers: [NodeID], _ question: ArchiveQuestion, for reader: ArchiveReads.Reader, now: UInt64,
         into effects: inout [EngineEffect]
     ) -> Bool {
         guard !peers.isEmpty, reads.count < maxReads else { return false }
         let number = reads.newNumber()
-        // It must end before the client takes this node for silent.
+        // The read must end before the client takes this node for silent.
         reads[number] = Read(reader: reader, question: question, deadline: now + 3 * interval, retry: now + Self.retryPause)
         // All at once, so that a silent one delays nothing.
         for peer in peers { effects.append(.archive(.question(number, question), to: peer)) }
@@ -97,14 +99,15 @@ struct PeerQuestions: Sendable {
     /// Results come before events, and the newest positions first.
     mutating func startFetch(_ reports: ArchiveReports, _ context: ArchiveContext, into effects: inout [EngineEffect]) {
         guard fetch == nil, let own = reports.own else { return }
-        let (peers, now) = (
-            context.peers.filter { $0 != lastSource } + context.peers.filter { $0 == lastSource }, context.now.monotonic
-        )
+        let peers = context.peers.filter { $0 != lastSource } + context.peers.filter { $0 == lastSource }
+        let now = context.now.monotonic
         for part in [ArchivePart.finished, .events] {
             let holes = own[part].holes(in: context.plans[part])
             guard !holes.isEmpty else { continue }
             for peer in peers {
-                guard let hole = reports.fresh(of: peer, now: now)?[part].held.intersection(holes).ranges.last else { continue }
+                guard let hole = reports.fresh(of: peer, now: now)?[part].readable.intersection(holes).ranges.last else {
+                    continue
+                }
                 let first = hole.upperBound - min(hole.upperBound - hole.lowerBound, Self.fetchedPositions)
                 lastSource = peer
                 return ask(for: Fetch(part: part, peer: peer, hole: first..<hole.upperBound), now: now, into: &effects)
@@ -124,7 +127,8 @@ struct PeerQuestions: Sendable {
     private mutating func ask(for next: Fetch, now: UInt64, into effects: inout [EngineEffect]) {
         let number = reads.newNumber()
         var next = next
-        (next.number, next.deadline) = (number, now + 10 * interval)
+        next.number = number
+        next.deadline = now + 10 * interval
         fetch = next
         effects.append(.archive(.question(number, .copy(next.part, next.hole)), to: next.peer))
     }

@@ -9,10 +9,10 @@ struct SnapshotTicket: Sendable {
         case skip
     }
 
-    /// The number of the sync that covers its pages.
+    /// The number of the sync that covers the pages before the snapshot.
     let sync: UInt64
-    /// Those are the pages before these positions.
+    /// The sync must cover the pages before these positions.
     let ends: PerPart<UInt64>
-    /// Until then it waits for its own sync, or for a majority's if that has failed.
+    /// Until this time, the snapshot waits for this node's sync, or for a majority's if that has failed.
     let deadline: UInt64
 }

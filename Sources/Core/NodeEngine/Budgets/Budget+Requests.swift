@@ -7,7 +7,7 @@ extension Budget {
     static let requests = [
         waitingBytes, writesAwaitingTermStart, claimCopies, parkedRequests, parkedBytes, pendingReads, pendingReadBytes,
         listingsPerConnection,
-        answerBytesPerTurn, scannedRecordsPerTurn, parkedAnswersPerTurn, digestRequests,
+        answerBytesPerTurn, scannedRecordsPerTurn, parkedAnswersPerTurn, digestRequests, outputRate,
     ]
 
     package static let waitingBytes = Budget(
@@ -60,6 +60,11 @@ extension Budget {
         "parked_answers_per_turn", per: .turn, 4096, .count,
         meaning: "Parked requests that are answered, time out, or are dropped with their connection.",
         whenExceeded: "The rest is answered in later turns.")
+
+    package static let outputRate = Budget(
+        "output_rate", per: .job, BoardLimits().outputBytesPerSecond, .bytes,
+        meaning: "Output per second, after a burst of twice as much; a batch counts 1 KiB more.",
+        whenExceeded: "The batch is refused as `overloaded`.")
 
     package static let digestRequests = Budget(
         "digest_requests", per: .node, 256, .count,

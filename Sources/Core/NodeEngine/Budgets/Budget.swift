@@ -19,6 +19,7 @@ package struct Budget: Sendable, Hashable {
         case connection
         case address
         case session
+        case job
         case request
         case turn
         case cluster

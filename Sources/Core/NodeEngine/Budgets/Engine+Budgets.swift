@@ -16,9 +16,9 @@ extension Engine {
             report.reading(.pendingReads, used: reads.count, limit: settings.pendingReads),
             report.reading(.pendingReadBytes, used: reads.byteCount, limit: settings.pendingReadBytes),
             report.reading(.digestRequests, used: reads.digests.count, limit: settings.digestRequests),
-            report.reading(.journalReads, used: journal.runningCount, limit: settings.journalReads),
-            report.reading(.journalHistories, used: journal.historyCount, limit: settings.journalHistories),
-            report.reading(.heldClaims, used: leader.claims.held.count, limit: settings.heldClaims),
+            report.reading(.journalReads, used: archiveRequests.runningCount, limit: settings.journalReads),
+            report.reading(.journalHistories, used: archiveRequests.historyCount, limit: settings.journalHistories),
+            report.reading(.heldClaims, used: leader.claims.awaitingIndex.count, limit: settings.heldClaims),
             report.reading(.noOpAnswers, used: leader.noOpAnswers.count, limit: settings.noOpAnswers),
             report.reading(.clusterSessions, used: state.machine.sessionCount, limit: state.machine.limits.sessions),
             report.reading(

@@ -10,12 +10,14 @@ extension Engine {
         effects.append(.reply(client, .failed(error)))
     }
 
+    /// Counts a refusal, and returns the error with the budget's name added to its message.
     mutating func counted(_ error: JobboardError, over budget: Budget) -> JobboardError {
         report.refused(over: budget)
         return error.naming(budget)
     }
 
-    /// Counts refusals by the rules of the state that are due to a budget, and adds the budget's name.
+    /// The board's rules refuse a command as `overloaded` without naming the budget. This finds the budget, counts the refusal
+    /// and adds the name, also for each operation of an exchange. Other outcomes are returned unchanged.
     mutating func countRefusal(_ outcome: Outcome, of call: SessionCommand) -> Outcome {
         if case .exchanged(let outcomes) = outcome { return .exchanged(countRefusals(outcomes, of: call.command.operations)) }
         guard case .refused(let error) = outcome else { return outcome }
@@ -24,13 +26,15 @@ extension Engine {
 
     mutating func countRefusal(_ error: JobboardError, of call: SessionCommand) -> JobboardError {
         guard error.code == .overloaded else { return error }
-        let lacksKey = call.key != nil && !state.machine.hasCapacityForKey(of: RepeatedRequest(call))
-        let budget = lacksKey ? .idempotencyKeys : exceededBudget(by: call.command.facts)
+        let lacksRoomForKey = call.key != nil && !state.machine.hasCapacityForKey(of: RepeatedRequest(call))
+        let budget = lacksRoomForKey ? .idempotencyKeys : exceededBudget(by: call.command.facts)
         return counted(error, over: budget)
     }
 
+    /// Infers the budget from what the command adds to. Where several apply, the last is assumed if no other is used up.
     private func exceededBudget(by facts: CommandFacts) -> Budget {
-        let (machine, limits) = (state.machine, state.machine.limits)
+        let machine = state.machine
+        let limits = state.machine.limits
         switch facts.table {
         case .sessions: return .clusterSessions
         case .owningSessions: return .owningSessions

@@ -20,13 +20,14 @@ extension Engine {
             let (operation, position, limit) = state.machine.nextStoredPurge(
                 after: leader.storedPurges.last, at: JobTimestamp(milliseconds: Int64(clamping: replica.stamp())))
         else { return }
-        (leader.storedPurges.due, leader.storedPurges.last) = (nil, operation.id)
-        leader.storedPurges.start = state.history.nextPosition
+        leader.storedPurges.due = nil
+        leader.storedPurges.last = operation.id
+        leader.storedPurges.start = state.recentEvents.nextPosition
         let scan = FinishedScan(
             board: operation.request.board, filter: operation.request.filter, time: operation.startedOn, limit: limit)
         let step = ArchiveScan(
             purpose: .purge(operation: operation.id, term: leader.term), scan: scan, positions: position..<operation.id)
-        perform(journal.startScan(step, journalContext))
+        perform(archiveRequests.startScan(step, archiveReadContext))
     }
 
     /// `jobs`: those at these positions that match, and `newest` the newest record of each one's id.
@@ -50,9 +51,9 @@ extension Engine {
     /// is applied, and a mark would then hide it. Nil if these events have left the memory.
     private func repeatedRuns(of jobs: [FinishedJob], since position: UInt64) -> Set<JobID>? {
         guard let board = jobs.first?.job.board else { return [] }
-        guard position >= state.history.oldestInMemory else { return nil }
+        guard position >= state.recentEvents.oldestInMemory else { return nil }
         var consumed = leader.writes.proposedConsumes(on: board)
-        for event in (position..<state.history.nextPosition).lazy.map({ state.history[$0] }) {
+        for event in (position..<state.recentEvents.nextPosition).lazy.map({ state.recentEvents[$0] }) {
             if event.kind == .consumed, event.board == board, let id = event.job { consumed.insert(id) }
         }
         return consumed
@@ -60,11 +61,12 @@ extension Engine {
 
     mutating func startPreview(_ want: BulkRequest, inArchiveFrom position: UInt64, last: UInt64, _ client: ClientReference) {
         if let refusal = state.machine.validator.validate(.startBulk(want)) { return reply(.failed(refusal), to: client) }
-        let (end, time) = (min(last, state.machine.lastPosition) + 1, time)
+        let end = min(last, state.machine.lastPosition) + 1
+        let time = time
         let scan = FinishedScan(board: want.board, filter: want.filter, time: time, limit: StoredPurgeStep.maxJobs)
         let step = ArchiveScan(
             purpose: .preview(client, limit: want.limit ?? .max), scan: scan, positions: min(position, end)..<end)
-        perform(journal.startScan(step, journalContext))
+        perform(archiveRequests.startScan(step, archiveReadContext))
     }
 
     mutating func answerPreview(

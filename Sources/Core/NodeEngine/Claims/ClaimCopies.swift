@@ -10,7 +10,7 @@ struct ClaimCopies: Sendable {
     static let perClaim = 16
 
     private struct InFlight: Sendable {
-        /// It was cancelled, so it is not parked again if it gets nothing.
+        /// The claim was cancelled, so it is not parked again if it gets nothing.
         var isCancelled = false
         var copies: [Write] = []
     }

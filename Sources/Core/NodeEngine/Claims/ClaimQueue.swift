@@ -3,15 +3,15 @@ import Consensus
 
 /// The leader's claims of the next job, from their arrival to their outcome.
 ///
-/// A claim is *parked* while there is no job for it, and *held* while its board's index of names is built. It is *in flight*
-/// from the moment it is queued for the log until its entry is applied; copies that arrive meanwhile wait for the same outcome.
-/// The queue is empty while the node does not lead.
+/// A claim is *parked* while there is no job for it, and *awaits the index* while its board's index of names is built. It is *in
+/// flight* from the moment it is queued for the log until its entry is applied; copies that arrive meanwhile wait for the same
+/// outcome. The queue is empty while the node does not lead.
 struct ClaimQueue: Sendable {
     /// What to do with a claim that arrives, or that has waited here.
     enum Admission {
         /// Judge it like any other write.
         case propose
-        /// Nothing now: it is held, or waits for the outcome of a copy.
+        /// Nothing now: it awaits the index, or the outcome of a copy.
         case wait
         /// Park it. `overtaken`: jobs are ready, but claims in flight may take all of them.
         case park(overtaken: Bool)
@@ -32,15 +32,18 @@ struct ClaimQueue: Sendable {
         case answer(copies: [Write])
     }
 
-    private let copyLimit, heldLimit: Int
+    private let copyLimit, awaitingLimit: Int
     /// Expiry, removal and the order of service concern parked claims alone, so the engine asks them directly.
     var parked = ParkedClaims()
-    private(set) var held = HeldClaims()
+    private(set) var awaitingIndex = ClaimsAwaitingIndex()
     private(set) var copies = ClaimCopies()
     /// By board, the most jobs that the claims in flight can take.
     private var jobsInFlight: [String: Int] = [:]
 
-    init(_ settings: EngineSettings) { (copyLimit, heldLimit) = (settings.claimCopies, settings.heldClaims) }
+    init(_ settings: EngineSettings) {
+        copyLimit = settings.claimCopies
+        awaitingLimit = settings.heldClaims
+    }
 
     // MARK: Arrival
 
@@ -55,9 +58,9 @@ struct ClaimQueue: Sendable {
         if let shared = joinCopy(write) { return shared }
         if machine.wasAnswered(write.call) { return .answerAgain }
         if let outcome = noOpAnswers.outcome(of: write.call, waited: waited) { return .answer(outcome) }
-        if held.mustHold(want, in: machine), machine.validator.validate(write.call.command) == nil {
-            guard held.count < heldLimit else { return .refuse(Self.tooManyHeld, over: .heldClaims) }
-            held.hold(write)
+        if awaitingIndex.mustWait(want, in: machine), machine.validator.validate(write.call.command) == nil {
+            guard awaitingIndex.count < awaitingLimit else { return .refuse(Self.tooManyAwaiting, over: .heldClaims) }
+            awaitingIndex.add(write)
             return .wait
         }
         // Propose the first claim by name on a board even if it will find nothing: applying it builds the board's index of names.
@@ -65,7 +68,8 @@ struct ClaimQueue: Sendable {
         guard write.waits, !machine.needsNameIndex(want), machine.hasSession(write.call.session), machine.canOwn(want) else {
             return .propose
         }
-        let (claimable, taken) = (machine.offeredCount(board: want.board), jobsInFlight[want.board, default: 0])
+        let claimable = machine.offeredCount(board: want.board)
+        let taken = jobsInFlight[want.board, default: 0]
         guard claimable <= taken || !machine.hasClaimable(want), machine.validator.validate(write.call.command) == nil else {
             return .propose
         }
@@ -86,12 +90,12 @@ struct ClaimQueue: Sendable {
 
     private static let tooManyCopies = JobboardError(
         .overloaded, "too many retries of this claim are pending; try again shortly", outcome: .unknown)
-    private static let tooManyHeld = JobboardError(
+    private static let tooManyAwaiting = JobboardError(
         .overloaded, "too many claims are waiting for a name index; try again shortly")
 
-    /// Takes out the held claims that can be judged now, in the order of their arrival.
+    /// Takes out the claims that have awaited an index and can be judged now, in the order of their arrival.
     mutating func removeReleased(in machine: borrowing BoardMachine) -> [Write] {
-        held.isEmpty ? [] : held.removeReleased(in: machine)
+        awaitingIndex.isEmpty ? [] : awaitingIndex.removeReleased(in: machine)
     }
 
     // MARK: In flight
@@ -106,7 +110,7 @@ struct ClaimQueue: Sendable {
     /// The claim was queued for the log.
     mutating func queued(_ write: Write, _ want: ClaimNext, in machine: borrowing BoardMachine) {
         copies.add(write)
-        held.proposed(want, in: machine)
+        awaitingIndex.proposed(want, in: machine)
         jobsInFlight[want.board, default: 0] += Int(want.count)
     }
 
@@ -121,7 +125,7 @@ struct ClaimQueue: Sendable {
 
     mutating func settle(_ write: Write, _ want: ClaimNext, gotNothing: Bool, now: UInt64) -> Settlement {
         let (copies, wasCancelled) = copies.remove(write)
-        let isFirstByName = held.settled(want)
+        let isFirstByName = awaitingIndex.settled(want)
         guard gotNothing, !wasCancelled else { return .answer(copies: copies) }
         if isFirstByName { return .admitAgain(copies: copies) }
         return write.waits && now < write.deadline ? .parkAgain(copies: copies) : .answer(copies: copies)
@@ -129,9 +133,10 @@ struct ClaimQueue: Sendable {
 
     // MARK: Leaving
 
-    /// The client no longer waits. Takes out its claim if that is parked or held; one that is in flight will not be parked again.
+    /// The client no longer waits. Takes out its claim if that is parked or awaits an index; one that is in flight will not be
+    /// parked again.
     mutating func cancel(_ client: ClientReference) -> Write? {
-        if let write = parked.cancel(client) ?? held.remove(client) { return write }
+        if let write = parked.cancel(client) ?? awaitingIndex.remove(client) { return write }
         copies.cancel(client)
         return nil
     }
@@ -139,11 +144,11 @@ struct ClaimQueue: Sendable {
     /// The write is lost with the leadership: returns the copies that waited for its outcome.
     mutating func removeCopies(of write: Write) -> [Write] { copies.remove(write).copies }
 
-    /// Empties the queue. Returns the claims that were held or parked: they were not proposed.
+    /// Empties the queue. Returns the claims that were parked or awaited an index: they were not proposed.
     mutating func loseLeadership() -> [Write] {
         jobsInFlight = [:]
         copies.removeAll()
-        return held.removeAll() + parked.removeAll()
+        return awaitingIndex.removeAll() + parked.removeAll()
     }
 
     // MARK: Checks

@@ -43,7 +43,7 @@ extension Engine {
             takeWrite(write)
             for copy in copies { takeWrite(copy) }
         case .parkAgain(let copies):
-            // The hold may have ended meanwhile.
+            // The throttle may have ended meanwhile.
             if want.minRank > 0 { takeWrite(write) } else { park(write, overtaken: false) }
             for copy in copies { takeWrite(copy) }
         case .answer(let copies):
@@ -107,7 +107,7 @@ extension Engine {
         takeWrite(last, waited: true)
     }
 
-    /// Builds a part of the boards' name indexes in each turn, then admits the claims that were held for them.
+    /// Builds a part of the boards' name indexes in each turn, then admits the claims that have waited for them.
     mutating func buildNameIndexes() {
         state.buildNameIndexes(records: settings.nameRecords)
         wakeReopened()

@@ -1,14 +1,17 @@
 import Primitives
 
-/// A run of a `DetailsCatalog`'s copies, in the order of their keys. It allocates little more than they take.
+/// Consecutive copies of a `DetailsCatalog`, sorted by key. A page allocates little more memory than its rows need.
 struct CatalogPage: Sendable {
     /// A `DetailsCopy` in 20 bytes. A key of 64 bits would align it to 24.
     private struct Row {
         let (upperKey, lowerKey, file, offset, size): (UInt32, UInt32, UInt32, UInt32, UInt32)
 
         init(_ copy: DetailsCopy) {
-            (upperKey, lowerKey) = (UInt32(copy.key >> 32), UInt32(truncatingIfNeeded: copy.key))
-            (file, offset, size) = (copy.file, copy.offset, copy.size)
+            upperKey = UInt32(copy.key >> 32)
+            lowerKey = UInt32(truncatingIfNeeded: copy.key)
+            file = copy.file
+            offset = copy.offset
+            size = copy.size
         }
 
         var key: UInt64 { UInt64(upperKey) << 32 | UInt64(lowerKey) }
@@ -17,15 +20,16 @@ struct CatalogPage: Sendable {
 
     /// A page is split at this many copies.
     static let limit = 256
-    /// It grows by this many at a time, where an array would double.
+    /// A page grows by this many rows at a time, where an array would double.
     private static let step = 8
     /// What an allocation costs besides its elements.
     private static let overheadBytes = 48
 
     private var rows: [Row] = []
-    /// Kept here, so that a search among pages doesn't touch their rows.
+    /// The last row's key, repeated here so that a search among pages doesn't touch their rows.
     private(set) var lastKey: UInt64 = 0
-    /// A bit for each file that it has or had, by the number's last six bits. Work on one file skips most pages with it.
+    /// A filter of the files that this page has had copies from: one bit for each file number modulo 64. With it, work on one
+    /// file skips most pages.
     private var fileBits: UInt64 = 0
 
     init() {}
@@ -51,7 +55,7 @@ struct CatalogPage: Sendable {
         for row in rows where row.file == file { found.append(row.copy) }
     }
 
-    /// Puts it before the other copies of its key.
+    /// Inserts the copy before the other copies of its key.
     mutating func insert(_ copy: DetailsCopy) {
         if rows.count == rows.capacity { rows.reserveCapacity(rows.count + Self.step) }
         rows.insert(Row(copy), at: firstRow(reaching: copy.key))
@@ -69,7 +73,7 @@ struct CatalogPage: Sendable {
 
     func joined(with next: CatalogPage) -> CatalogPage { CatalogPage(rows[...], next.rows[...]) }
 
-    /// Returns false if it doesn't have the copy.
+    /// Returns false if the page doesn't have the copy.
     mutating func remove(_ copy: DetailsCopy) -> Bool {
         guard let slot = rows.firstIndex(where: { $0.copy == copy }) else { return false }
         self = CatalogPage(rows[..<slot], rows[(slot + 1)...])
@@ -91,7 +95,8 @@ struct CatalogPage: Sendable {
 extension RandomAccessCollection where Index == Int {
     /// The first index whose element meets the condition, or `endIndex`. Precondition: all later ones meet it too.
     package func firstIndex(bisecting isMet: (Element) -> Bool) -> Int {
-        var (low, high) = (startIndex, endIndex)
+        var low = startIndex
+        var high = endIndex
         while low < high {
             let middle = (low + high) / 2
             if isMet(self[middle]) { high = middle } else { low = middle + 1 }

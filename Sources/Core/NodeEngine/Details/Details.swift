@@ -1,42 +1,43 @@
 import Consensus
 
-/// What a node knows of large details. Each part has its own rules; the engine connects them. See `Docs/Design/Backlog.md`.
+/// A node's state for large details. Each property has its own rules, and the engine connects them.
+/// See `Docs/Design/Backlog.md`.
 struct Details: Sendable {
-    /// This process has met large details. Until then none of the parts is looked at.
+    /// This process has seen large details. Until then, the engine skips all work on them.
     var isInUse = false
     var cache: DetailsCache
     var searches: DetailsSearches
-    /// A search for the archive's next pages is running.
+    /// A search is fetching the details of the finished jobs that go to the archive next.
     var isFillingPages = false
     var repair: DetailsRepair
-    /// The sync that ends its round.
+    /// The number of the sync that the current round of `repair` waits for.
     var repairSync: UInt64?
-    /// The last entry of the snapshot that this process has installed last.
+    /// The index of the last snapshot that this process has installed from a peer.
     var installed: LogIndex = 0
-    var keeping = DetailsKeeping()
+    var own = OwnDetails()
     var upkeep = DetailsUpkeep()
     var holds = DetailsHolds()
     var peers: DetailsPeers
-    /// The files or the archive are so far behind that some requests are refused. Renewed once a turn.
+    /// Too many details wait to be written or read, so some requests are refused. Updated once a turn.
     var isBehind = false
-    /// What the node's log last said.
+    /// The last missing and lost details that were logged, so that only changes get a log line.
     var logged = (isMissing: false, lost: 0)
 
-    init(_ settings: EngineSettings, mark: UInt64) {
+    init(_ settings: EngineSettings, nonce: UInt64) {
         cache = DetailsCache(limit: settings.details.cacheBytes)
-        searches = DetailsSearches(settings, mark: mark)
+        searches = DetailsSearches(settings, nonce: nonce)
         repair = DetailsRepair(settings)
         peers = DetailsPeers(interval: settings.archiveInterval)
     }
 }
 
-/// The reports that a node and its peers exchange.
+/// The peers' recent `DetailsReport`s, and when this node sends its own.
 struct DetailsPeers: Sendable {
     private let interval: UInt64
-    var reports: PeerReports<DetailsCondition>
+    var reports: PeerReports<DetailsReport>
     private var nextReport: UInt64 = 0
     private var firstReport: UInt64?
-    /// Until then, this leader lets a member go although it may have the only copy of some details.
+    /// Until this time, the leader may remove a member that could have the only copy of some details.
     var acceptsLossesUntil: UInt64 = 0
 
     init(interval: UInt64) {
@@ -44,7 +45,7 @@ struct DetailsPeers: Sendable {
         reports = PeerReports(interval: interval)
     }
 
-    /// The peers haven't had time to report yet.
+    /// Whether this node has started so recently that its peers' reports may not have arrived yet.
     func isStarting(now: UInt64) -> Bool { now <= (firstReport ?? now) + reports.freshness }
 
     mutating func isReportDue(now: UInt64) -> Bool {

@@ -7,20 +7,21 @@ package import Primitives
 package struct DetailsCache: Sendable {
     private struct Entry: Sendable {
         let reference: DetailsReference
-        /// Nil once they are dropped.
+        /// Nil once the details are dropped from the cache.
         var bytes: [UInt8]?
-        /// No file has them, and a job still refers to them.
+        /// The details are in no file yet, and a job still refers to them.
         var needsFile = true
     }
 
     private let limit: Int
-    /// In the order of their keys.
+    /// Sorted by key, so the oldest come first.
     private var entries: Deque<Entry> = []
-    /// The number of entries that have their bytes, and the length of those.
-    private var (count, bytes) = (0, 0)
-    /// No job refers to these keys any more, but an answer of this turn may.
+    /// The number of entries that still have their bytes, and the total of those bytes.
+    private var count = 0
+    private var bytes = 0
+    /// The keys of details that no job refers to any more. They stay until `trim`, since an answer of this turn may need them.
     private var ended: [UInt64] = []
-    /// Only looked up.
+    /// Details that were given to the files and are not written yet, by key. Only looked up.
     private var unwritten: [UInt64: LargeDetails] = [:]
     private(set) var unwrittenBytes = 0
     /// The keys of `unwritten` to which no job refers any more.
@@ -33,17 +34,18 @@ package struct DetailsCache: Sendable {
         return unwritten[reference.key].flatMap { $0.reference == reference ? $0.bytes : nil }
     }
 
-    /// Of the details that the files will get, or don't need.
+    /// The keys that an audit must not report as missing: their details will still be written, unless their jobs end first.
     var keys: Set<UInt64> { Set(unwritten.keys).union(entries.lazy.filter(\.needsFile).map(\.reference.key)) }
 
-    /// The most that the files have yet to get.
+    /// An upper bound of the bytes that remain to be written to the files.
     var unfiledBytes: Int { bytes + unwrittenBytes }
 
     func unwrittenKeys(where isChosen: (DetailsReference) -> Bool) -> Set<UInt64> {
         Set(unwritten.values.map(\.reference).filter(isChosen).map(\.key))
     }
 
-    /// Returns what the changes mean for the disk.
+    /// Caches new details, and notes those whose jobs have ended. Returns how many bytes were added, and how many became unused
+    /// in the files.
     mutating func take(_ changes: DetailsChanges) -> DetailsGrowth.Step {
         var step = DetailsGrowth.Step()
         for details in changes.added {
@@ -58,15 +60,15 @@ package struct DetailsCache: Sendable {
         return step
     }
 
-    /// Another state takes the place of the one that has set them.
+    /// Treats all cached details as ended, since another state replaces the one that has set them.
     mutating func endAll() { for key in entries.map(\.reference.key) { _ = end(key) } }
 
-    /// Drops what has ended, and the oldest details beyond the limit. Returns those of them that the files must get.
+    /// Drops ended details, and the oldest ones beyond the limit. Returns the dropped details that must be written to the files.
     mutating func trim() -> [LargeDetails] {
         for key in ended { if let offset = offset(of: key) { drop(at: offset) } }
         ended.removeAll(keepingCapacity: true)
         var leaving: [LargeDetails] = []
-        // Well below the limit, so that the files get large writes.
+        // A full cache is trimmed well below its limit, so that the files get large writes.
         let target = bytes > limit ? limit - limit / 8 : limit
         while let first = entries.first, first.bytes == nil || bytes > target {
             if let details = spill(at: 0) { leaving.append(details) }
@@ -77,7 +79,7 @@ package struct DetailsCache: Sendable {
         return leaving
     }
 
-    /// Returns all details that the files must get. They stay cached.
+    /// Returns all details that must still be written to the files. They stay cached.
     package mutating func flush() -> [LargeDetails] { entries.indices.compactMap { spill(at: $0) } }
 
     /// Keeps details until the files have them.
@@ -90,13 +92,14 @@ package struct DetailsCache: Sendable {
         if !unneeded.isEmpty { unneeded.subtract(keys) }
     }
 
-    /// Returns whether a file has them, or will.
+    /// Notes that no job refers to the key's details. Returns whether they are in a file, or on their way to one.
     private mutating func end(_ key: UInt64) -> Bool {
         guard let offset = offset(of: key) else { return true }
         ended.append(key)
         return !exchange(&entries[offset].needsFile, with: false)
     }
 
+    /// Returns the entry's details if they still need a file, and keeps them until they are written.
     private mutating func spill(at offset: Int) -> LargeDetails? {
         guard exchange(&entries[offset].needsFile, with: false), let bytes = entries[offset].bytes else { return nil }
         let details = LargeDetails(entries[offset].reference, checked: bytes)

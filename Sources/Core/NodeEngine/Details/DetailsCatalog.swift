@@ -1,23 +1,23 @@
 package import Primitives
 
-/// Where a node's files have the details of each key. Any record may be in any file, even twice.
+/// The index of a node's details files: it finds the records (*copies*) of a key. Any record may be in any file, even twice.
 ///
-/// All copies are in one order, by key, so a look-up doesn't depend on how many files overlap. That order is cut into small
+/// All copies are in one list, sorted by key, so a look-up doesn't depend on how many files overlap. That list is cut into small
 /// pages, so no change moves or allocates much at once. A copy takes about 21 bytes.
 package struct DetailsCatalog: Sendable {
     package struct File: Sendable, Equatable {
         package let number: UInt32
-        /// Its size. That of the open file ends with its last record.
+        /// The file's size. For the open file, this is the end of its last record.
         package fileprivate(set) var bytes: UInt64 = 0
-        /// What its copies take, without the forgotten ones.
+        /// The bytes of the file's copies, without the forgotten ones.
         package fileprivate(set) var recordBytes: UInt64 = 0
-        /// Its records survive a loss of power.
+        /// The file is complete and synced, so its records survive a loss of power.
         package fileprivate(set) var isClosed = false
-        /// It has records that were forgotten.
+        /// The file has records that the catalog has forgotten.
         package fileprivate(set) var hasSurplus = false
     }
 
-    /// None is empty. The copies of one key may continue on the next page.
+    /// No page is empty. The copies of one key may continue on the next page.
     private var pages: [CatalogPage] = []
     /// Walked only in the order of `files`.
     private var filesByNumber: [UInt32: File] = [:]
@@ -30,10 +30,10 @@ package struct DetailsCatalog: Sendable {
 
     // MARK: Questions
 
-    /// In ascending order.
+    /// All files, sorted by number.
     package var files: [File] { filesByNumber.values.sorted { $0.number < $1.number } }
 
-    /// The one that was added last comes first.
+    /// The copies of a key, the newest first.
     package func copies(of key: UInt64) -> [DetailsCopy] {
         var found: [DetailsCopy] = []
         for page in pages[firstPage(reaching: key)...] {
@@ -45,23 +45,24 @@ package struct DetailsCatalog: Sendable {
 
     package subscript(file number: UInt32) -> File? { filesByNumber[number] }
 
-    /// In the order of their keys.
+    /// The copies in a file, sorted by key.
     package func copies(inFile number: UInt32) -> [DetailsCopy] {
         var found: [DetailsCopy] = []
         for page in pages where page.mayHave(file: number) { page.appendCopies(inFile: number, to: &found) }
         return found
     }
 
-    /// What the pages have allocated.
+    /// The memory that the pages have allocated.
     var memoryBytes: Int { pages.reduce(pages.capacity * MemoryLayout<CatalogPage>.stride) { $0 + $1.memoryBytes } }
 
     // MARK: Changes
 
-    /// Takes records that were appended to the open file, or found in another. Precondition: none is known yet.
+    /// Adds records that were appended to the open file, or found in another. Precondition: none of them is in the catalog yet.
     package mutating func add(_ copies: [DetailsCopy]) {
         for copy in copies {
             change(copy.file) { file in
-                (file.bytes, file.recordBytes) = (max(file.bytes, copy.end), file.recordBytes + UInt64(copy.size))
+                file.bytes = max(file.bytes, copy.end)
+                file.recordBytes = file.recordBytes + UInt64(copy.size)
             }
             if pages.isEmpty { pages = [CatalogPage()] }
             let slot = min(firstPage(reaching: copy.key), pages.count - 1)
@@ -71,12 +72,15 @@ package struct DetailsCatalog: Sendable {
         count += copies.count
     }
 
-    /// The file is durable, and has this size. It need not have any record.
+    /// Notes that the file is durable and has this size. It may have no records.
     package mutating func close(file number: UInt32, bytes: UInt64) {
-        change(number) { ($0.bytes, $0.isClosed) = (bytes, true) }
+        change(number) {
+            $0.bytes = bytes
+            $0.isClosed = true
+        }
     }
 
-    /// For a damaged copy, which still takes its space in the file. Does nothing if it is unknown.
+    /// Forgets a damaged copy, which still takes its space in the file. Does nothing if the copy is unknown.
     package mutating func forget(_ copy: DetailsCopy) {
         for slot in firstPage(reaching: copy.key)..<pages.count {
             if pages[slot].remove(copy) {
@@ -104,7 +108,10 @@ package struct DetailsCatalog: Sendable {
     }
 
     private mutating func forgot(_ copy: DetailsCopy) {
-        change(copy.file) { ($0.recordBytes, $0.hasSurplus) = ($0.recordBytes - UInt64(copy.size), true) }
+        change(copy.file) {
+            $0.recordBytes = $0.recordBytes - UInt64(copy.size)
+            $0.hasSurplus = true
+        }
         count -= 1
     }
 

@@ -4,14 +4,14 @@ import WireFormat
 
 /// Decides which jobs are held because no reachable node has their details, and which are released. Only a leader uses it.
 struct DetailsHolds: Sendable {
-    /// The answers to claims of such jobs. They are given once those claims have ended.
+    /// Answers that contain jobs with lost details. An answer to a claim is sent only after a hold has ended that claim.
     var waiting: [(client: ClientReference, response: Response)] = []
-    /// How far a pass has got through all jobs, and through the held ones; nil at the end.
+    /// The current pass's progress through all jobs (`jobCursor`) and through the held ones (`heldCursor`); nil when done.
     private var jobCursor: Int?
     private var heldCursor: UInt64?
     private var nextPass: UInt64 = 0
 
-    /// The next changes of a pass over the jobs. `lost`: the keys of all details that the node lacks.
+    /// Continues the pass over the jobs, and returns the next jobs to hold or release. `lost`: the keys of all lost details.
     mutating func next(lost: Set<UInt64>, in machine: BoardMachine, now: UInt64, pause: UInt64) -> [JobHold] {
         if jobCursor == nil, heldCursor == nil, now >= nextPass {
             jobCursor = lost.isEmpty ? nil : 0
@@ -27,7 +27,7 @@ struct DetailsHolds: Sendable {
 }
 
 extension Outcome {
-    /// For the claimed jobs that still lack their details.
+    /// A hold for each claimed job in this outcome that still lacks its details.
     var holds: [JobHold] {
         switch self {
         case .claimed(let jobs):
@@ -39,7 +39,7 @@ extension Outcome {
         }
     }
 
-    /// No worker may get a job without its details, so a claim leaves those out.
+    /// The outcome without the claimed jobs that lack their details, since no worker may get those.
     var withoutHeldJobs: Outcome {
         switch self {
         case .claimed(let jobs) where !jobs.isEmpty && jobs.allSatisfy({ $0.referencedBytes > 0 }):

@@ -1,18 +1,19 @@
 package import BoardState
 package import Primitives
 
-/// Details that a backup gets from its node's memory or from the peers, since a full disk may never store them.
+/// Details that a backup needs and the node's files lack. They come from memory or from peers, since a full disk may never store
+/// them.
 package struct DetailsLoan: Sendable {
     package let number: UInt64
     package let found: [LargeDetails]
-    /// Set if some were not found. It tells whether their jobs still need them.
+    /// Set if some details were not found, so that the backup can check whether any job still needs them.
     package let state: BoardMachine?
 }
 
 extension Engine {
     mutating func searchForBackup(_ references: [DetailsReference], _ number: UInt64) {
         details.isInUse = true
-        // Each search for what is lost would wait for the silent peers.
+        // Details that are known to be lost are skipped, since each search for them would wait for the silent peers.
         search(references.filter { !details.repair.lost.contains($0.key) }, for: .backup(number, count: references.count))
     }
 

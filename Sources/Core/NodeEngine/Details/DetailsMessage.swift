@@ -4,9 +4,9 @@ package import WireFormat
 
 /// What nodes tell each other about large details. See `Docs/Formats/Details.md`.
 package enum DetailsMessage: Sendable, Equatable {
-    case report(DetailsCondition)
+    case report(DetailsReport)
     case question(UInt64, [DetailsReference])
-    /// Those that the node has. `position`: the last one that it has applied.
+    /// The requested details that the sender has. `position`: the last position that it has applied.
     case answer(UInt64, position: UInt64, [LargeDetails])
 
     private enum Tag: UInt8 {
@@ -15,17 +15,17 @@ package enum DetailsMessage: Sendable, Equatable {
         case answer = 3
     }
 
-    /// No question asks for more, so that its answer fits into a frame.
+    /// The most bytes of details that a question may ask for, so that its answer fits into a frame.
     static let maxBytes = 2 * BoardLimits.frameBytes
     private static let maxItems = 1 << 16
 
     package var bytes: [UInt8] {
         var writer = ByteWriter()
         switch self {
-        case .report(let condition):
+        case .report(let report):
             writer.u8(Tag.report.rawValue)
-            for flag in [condition.isWhole, condition.hasLosses, condition.isNearlyFull] { writer.bool(flag) }
-            if condition.wantsSnapshot { writer.bool(true) }
+            for flag in [report.isWhole, report.hasLosses, report.isNearlyFull] { writer.bool(flag) }
+            if report.wantsSnapshot { writer.bool(true) }
         case .question(let number, let references):
             writer.u8(Tag.question.rawValue)
             writer.varint(number)
@@ -55,17 +55,20 @@ package enum DetailsMessage: Sendable, Equatable {
         guard let tag = Tag(rawValue: try reader.u8()) else { throw WireError("an unknown message about details") }
         switch tag {
         case .report:
-            var condition = DetailsCondition(
+            var report = DetailsReport(
                 isWhole: try reader.bool(), hasLosses: try reader.bool(), isNearlyFull: try reader.bool())
-            if reader.remaining > 0 { condition.wantsSnapshot = try reader.bool() }
-            return .report(condition)
+            if reader.remaining > 0 { report.wantsSnapshot = try reader.bool() }
+            return .report(report)
         case .question:
-            var (number, references) = (try reader.varint(), [DetailsReference]())
+            let number = try reader.varint()
+            var references = [DetailsReference]()
             for _ in 0..<(try reader.count(minimumSize: 10, maximum: maxItems)) { references.append(try reader.reference()) }
             guard references.byteCount <= maxBytes else { throw WireError("a question for too many details") }
             return .question(number, references)
         case .answer:
-            var (number, position, found) = (try reader.varint(), try reader.varint(), [LargeDetails]())
+            let number = try reader.varint()
+            let position = try reader.varint()
+            var found = [LargeDetails]()
             for _ in 0..<(try reader.count(minimumSize: 5, maximum: maxItems)) {
                 found.append(LargeDetails(key: try reader.varint(), bytes: Array(try reader.longView())))
             }
@@ -74,22 +77,25 @@ package enum DetailsMessage: Sendable, Equatable {
     }
 }
 
-/// What a node reports of itself, twice a second.
-package struct DetailsCondition: Sendable, Equatable {
-    /// It has all details that its state names, apart from those that no reachable member has.
+/// What a node tells its peers about its details files, twice a second.
+package struct DetailsReport: Sendable, Equatable {
+    /// The node has all details that its jobs refer to, except those that no reachable member has.
     package var isWhole: Bool
-    /// There are such details, and a member that has not answered for them may have them.
+    /// The node lacks details that no reachable member has, and a silent member may have them.
     package var hasLosses: Bool
+    /// The node's disk is nearly full.
     package var isNearlyFull: Bool
-    /// A further snapshot would free its files. Never before format 7.
+    /// A further snapshot would let the node delete unused details. Never set before format 7.
     package var wantsSnapshot = false
 
     package init(isWhole: Bool, hasLosses: Bool, isNearlyFull: Bool) {
-        (self.isWhole, self.hasLosses, self.isNearlyFull) = (isWhole, hasLosses, isNearlyFull)
+        self.isWhole = isWhole
+        self.hasLosses = hasLosses
+        self.isNearlyFull = isNearlyFull
     }
 }
 
 extension Sequence<DetailsReference> {
-    /// The length of their details.
+    /// The total length of the details that these references name.
     var byteCount: Int { reduce(0) { $0 + Int($1.length) } }
 }

@@ -1,14 +1,15 @@
 import Primitives
 
-/// Copies from the peers the details that a state names and the node's files lack. It works in rounds: an audit lists them, they
-/// are fetched in batches, and the files are synced.
+/// Copies from peers the details that jobs refer to and the node's files lack. It works in rounds: an *audit* lists the missing
+/// details, they are fetched in batches, and the files are synced.
 struct DetailsRepair: Sendable {
+    /// What the engine should do next for the repair.
     enum Step: Sendable, Equatable {
-        /// `audited` answers.
+        /// List the missing details, then call `audited`.
         case audit
-        /// `fetched` answers.
+        /// Ask the peers for these details, then call `fetched`.
         case fetch([DetailsReference])
-        /// `synced` answers.
+        /// Sync the files, then call `synced`.
         case sync
     }
 
@@ -24,28 +25,32 @@ struct DetailsRepair: Sendable {
     private let batchBytes: Int
     /// The least time between two rounds, in milliseconds.
     private let pause: UInt64
-    /// Answers to the steps of earlier rounds are ignored.
+    /// The number of the current round. Answers that carry an earlier number are ignored.
     private(set) var round: UInt64 = 0
     private var stage = Stage.waiting(until: .max)
+    /// The missing details that this round has not asked for yet.
     private var queue: ArraySlice<DetailsReference> = []
+    /// The number of batches that are being fetched or stored.
     private var batches = 0
     /// The number of details that the last audit has listed, and that haven't been stored since.
     private var lacking = 0
-    /// Those that this round has stored and not yet synced, and those that the node has given up since the last audit.
+    /// Details that `lacking` omits although they aren't safely on disk: those that are stored but not yet synced, and those that
+    /// the node has given up since the last audit.
     private var uncounted: (unsynced: Int, givenUp: Int) = (0, 0)
     /// The disk has had no room for the last batch.
     private(set) var lacksRoom = false
-    /// No reachable member had these in one round. Mostly their jobs have ended meanwhile, which the next audit shows.
+    /// The keys of details that no reachable member had when asked. Usually their jobs have just ended, and the next audit drops
+    /// them.
     private var doubted: Set<UInt64> = []
-    /// The same in two rounds.
+    /// The keys of details that no reachable member had in two rounds. They count as lost.
     private(set) var lost: Set<UInt64> = []
-    /// Those of `lost` that every peer has denied having.
+    /// The keys in `lost` for which every peer has answered that it lacks the details.
     private var deniedByAll: Set<UInt64> = []
     /// The files have changed since the last audit began.
     private var needsAudit = false
-    /// They have changed since the last round ended.
+    /// The files have changed since the last round ended, so the counts may be out of date.
     private var isUnsure = false
-    /// How many details it has found so far.
+    /// How many details the repair has fetched in all rounds.
     private(set) var foundCount: UInt64 = 0
 
     init(_ settings: EngineSettings) {
@@ -53,43 +58,50 @@ struct DetailsRepair: Sendable {
         pause = settings.archiveInterval
     }
 
-    /// The number of details that a peer may still have.
+    /// The number of details that the files lack and a peer may still have.
     var missing: Int { lacking - lost.count }
 
-    /// The same with those that the disk doesn't have durably yet.
+    /// `missing`, plus the details that are not yet synced or were given up.
     var absent: Int { missing + uncounted.unsynced + uncounted.givenUp }
 
-    /// The files durably have everything but what is `lost`.
+    /// Whether the files durably have all details except the `lost` ones.
     var isSettled: Bool { !isUnsure && missing == 0 }
 
-    /// A peer that was silent in the last round may have some of what is `lost`.
+    /// Whether a peer that was silent in the last round may have some of the `lost` details.
     var mayRecoverLosses: Bool { deniedByAll.count < lost.count }
 
-    /// The files may lack something else now. A round that is running goes on.
-    mutating func suspect() { (needsAudit, isUnsure) = (true, true) }
+    /// Asks for a new audit, since the files may lack further details. A running round finishes first.
+    mutating func suspect() {
+        needsAudit = true
+        isUnsure = true
+    }
 
-    /// The node's log will be released without these details.
+    /// Notes that the node will release its log without having written this many details, so it must fetch them later.
     mutating func giveUp(_ count: Int) {
         uncounted.givenUp += count
         suspect()
     }
 
-    /// Another state is to be audited.
+    /// Drops the running round and starts a new one, since the node has a different state to audit.
     mutating func restart() {
         suspect()
-        (stage, queue, batches) = (.waiting(until: 0), [], 0)
+        stage = .waiting(until: 0)
+        queue = []
+        batches = 0
         round += 1
     }
 
-    /// `mayFetch`: the node's own details don't need the disk first.
+    /// The next step, if one is due. `mayFetch`: false while the node's own details must reach the disk first.
     mutating func next(now: UInt64, mayFetch: Bool) -> Step? {
         switch stage {
         case .waiting(let time) where needsAudit || now >= time:
-            (stage, needsAudit) = (.auditing, false)
+            stage = .auditing
+            needsAudit = false
             round += 1
             return .audit
         case .fetching where queue.isEmpty && batches == 0:
-            (stage, queue) = (.syncing, [])
+            stage = .syncing
+            queue = []
             return .sync
         case .fetching where !queue.isEmpty && batches < Self.batchesAtOnce && mayFetch:
             var bytes = 0
@@ -103,7 +115,9 @@ struct DetailsRepair: Sendable {
 
     mutating func audited(_ number: UInt64, lacking references: [DetailsReference]) {
         guard number == round else { return }
-        (stage, queue, lacking) = (.fetching, references[...], references.count)
+        stage = .fetching
+        queue = references[...]
+        lacking = references.count
         if !needsAudit { uncounted.givenUp = 0 }
         if lacking == 0 { lacksRoom = false }
         doubted.formIntersection(references.lazy.map(\.key))
@@ -111,8 +125,8 @@ struct DetailsRepair: Sendable {
         deniedByAll.formIntersection(lost)
     }
 
-    /// `lost`: those that no reachable member has. The rest of the batch may be on a silent one. If any were found, the batch
-    /// ends with `stored`.
+    /// Takes the result of a `fetch` step. `lost`: the keys that no reachable member has; a silent member may have the rest of
+    /// the batch. If any details were found, the batch stays open until `stored` is called.
     mutating func fetched(_ number: UInt64, found: [UInt64], lost keys: [UInt64], haveAllDenied: Bool) {
         guard number == round else { return }
         if found.isEmpty { batches -= 1 }
@@ -126,7 +140,7 @@ struct DetailsRepair: Sendable {
         }
     }
 
-    /// `count`: 0 if the disk has had no room, which ends the round.
+    /// Notes that a fetched batch was written. `count` is 0 if the disk had no room, which ends the round.
     mutating func stored(_ number: UInt64, count: Int) {
         guard number == round else { return }
         batches -= 1
@@ -140,7 +154,7 @@ struct DetailsRepair: Sendable {
         guard stage == .syncing else { return }
         isUnsure = needsAudit
         uncounted.unsynced = 0
-        // Each round costs an audit, and a question for each batch.
+        // The more details are lacking, the longer the pause, since a round costs an audit and a question for each batch.
         stage = .waiting(
             until: lacking == 0 ? .max : now + (missing > 0 && !lacksRoom ? pause : 10 * pause) + UInt64(lacking / 8))
     }

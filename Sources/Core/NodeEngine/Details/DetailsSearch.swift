@@ -4,44 +4,47 @@ import WireFormat
 
 /// A search for details that aren't in memory: first in the node's files, then at one peer after another.
 struct DetailsSearch: Sendable {
+    /// Who needs the details.
     enum Purpose: Sendable {
+        /// An answer to a client.
         case answer(ClientReference, Response)
-        /// The archive's next pages. What the files have for them is found still compressed.
+        /// The finished jobs that go to the archive next. Details from the files stay compressed.
         case pages
-        /// The files are known to lack them.
+        /// A round of repair. Only the peers are asked, since the files are known to lack the details.
         case repair(round: UInt64)
         /// A peer's question with its number. Only the files are searched.
         case question(NodeID, UInt64)
-        /// For `DetailsLoan`, with the number of details that were asked for.
+        /// A backup's request, with its number and the count of details that it asks for. See `DetailsLoan`.
         case backup(UInt64, count: Int)
     }
 
     /// One pass over the files and the peers.
     struct Attempt: Sendable {
-        /// When the files were asked, until they answer.
+        /// When the read of the files began; nil once they have answered, or if they weren't asked.
         var readingSince: UInt64?
+        /// The peer whose answer is awaited, and when it was asked.
         var asked: (peer: NodeID, at: UInt64)?
         var unasked: ArraySlice<NodeID> = []
-        /// The peers that lack them although they have applied the commands that set them.
+        /// The peers that lack the details although they have applied the commands that set them.
         var deniers: [NodeID] = []
-        /// The files, or a peer that is running, gave no answer.
+        /// The files or a running peer gave no answer, so this attempt can't prove a loss.
         var isInDoubt = false
     }
 
     let purpose: Purpose
     private let wanted: [DetailsReference]
-    /// What is yet to be found.
+    /// The details that are not found yet.
     private(set) var open: [DetailsReference] = []
-    /// Only looked up.
+    /// The details found so far, by key. Only looked up.
     private(set) var found: [UInt64: [UInt8]] = [:]
-    /// What it counts for in the budget.
+    /// The size that the search counts against the budget of unread details.
     let bytes: Int
-    /// The node's last position, and the time, when it began.
+    /// The node's last position and the time when the search began.
     let began: (position: UInt64, time: UInt64)
-    /// Nil while it waits for its turn, or for its next attempt.
+    /// Nil while the search is queued, or pauses between two attempts.
     var attempt: Attempt?
     var nextAttempt: UInt64 = 0
-    /// The last attempt has shown that no reachable member has what is open.
+    /// The last attempt has shown that no reachable member has the `open` details.
     var isLost = false
 
     init(for purpose: Purpose, _ wanted: [DetailsReference], cache: DetailsCache, position: UInt64, now: UInt64) {
@@ -59,13 +62,14 @@ struct DetailsSearch: Sendable {
         wanted.compactMap { reference in found[reference.key].map { LargeDetails(reference, checked: $0) } }
     }
 
-    /// Takes those that match a reference.
+    /// Keeps the details that match an open reference, and ignores the rest.
     mutating func take(_ details: [LargeDetails]) {
         let missing = Set(open)
         for details in details where missing.contains(details.reference) { found[details.key] = details.bytes }
         open.removeAll { [found] in found[$0.key] != nil }
     }
 
-    /// It answers a read, which may fail. The answer to a write waits instead, or a slow disk would turn claims into lost claims.
+    /// Whether the search serves a read, and so may time out. One for a write keeps trying, or a slow disk would cause lost
+    /// claims.
     var isForRead: Bool { if case .answer(_, let response) = purpose { response.commandOutcome == nil } else { false } }
 }

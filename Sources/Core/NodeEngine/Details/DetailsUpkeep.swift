@@ -1,27 +1,31 @@
-/// When a node's details files are synced and tended, and what they have reported.
+/// Schedules the syncs and the rounds of upkeep of a node's details files, and keeps their latest results.
 struct DetailsUpkeep: Sendable {
     /// The numbers of the last sync that was ordered, and of the last one that has ended.
     private var syncs: (ordered: UInt64, ended: UInt64) = (0, 0)
-    /// In monotonic milliseconds; nil during a round.
+    /// When the next round of upkeep is due, in monotonic milliseconds; nil while one is running.
     private var nextRound: UInt64? = 0
-    /// An operator waits until the details are gone whose jobs were purged up to this position.
+    /// An operator waits for the erasure of the details of jobs that were purged up to this position.
     private var erasing: UInt64?
+    /// The position up to which such an erasure is complete.
     private var erased: UInt64?
     private(set) var fileBytes: UInt64 = 0
     private(set) var isFull = false
 
-    /// Returns the sync's number.
+    /// Orders a sync, and returns its number.
     mutating func sync(into effects: inout [EngineEffect]) -> UInt64 {
         syncs.ordered += 1
         effects.append(.details(.sync(syncs.ordered)))
         return syncs.ordered
     }
 
-    mutating func synced(_ number: UInt64) { (syncs.ended, isFull) = (number, false) }
+    mutating func synced(_ number: UInt64) {
+        syncs.ended = number
+        isFull = false
+    }
 
     func hasEnded(sync number: UInt64) -> Bool { syncs.ended >= number }
 
-    /// Nil unless a round is due.
+    /// Starts a round of upkeep and returns its orders; nil if none is due.
     mutating func beginRound(now: UInt64) -> DetailsOrders? {
         guard now >= nextRound ?? .max else { return nil }
         nextRound = nil
@@ -31,7 +35,9 @@ struct DetailsUpkeep: Sendable {
     }
 
     mutating func endRound(_ progress: DetailsProgress, next: UInt64) {
-        (nextRound, fileBytes, isFull) = (progress.hasMore ? 0 : next, progress.fileBytes, progress.isFull)
+        nextRound = progress.hasMore ? 0 : next
+        fileBytes = progress.fileBytes
+        isFull = progress.isFull
         guard let position = progress.erasedThrough else { return }
         erased = position
         if erasing == position { erasing = nil }
@@ -39,7 +45,7 @@ struct DetailsUpkeep: Sendable {
 
     func isNew(erasure position: UInt64) -> Bool { position > erasing ?? erased ?? 0 }
 
-    /// Takes an operator's request, and returns whether it is met.
+    /// Records an operator's request for erasure. Returns whether that erasure is already complete.
     mutating func erase(through position: UInt64) -> Bool {
         if let erased, erased >= position { return true }
         erasing = max(erasing ?? 0, position)

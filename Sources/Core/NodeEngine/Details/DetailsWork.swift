@@ -1,74 +1,77 @@
 package import BoardState
 package import Primitives
 
-/// What the engine asks of the node's details files. All but reads are carried out in order.
+/// What the engine asks of the node's details files. All work except reads is carried out in order. The answers are
+/// `DetailsWorkResult`s.
 package enum DetailsWork: Sendable {
-    /// `stored` answers, in parts if the disk is full.
+    /// Write these details. Answered by `stored`, in several parts if the disk is full.
     case store([LargeDetails])
-    /// What a round of repair has fetched. `storedCopies` answers with the same number.
+    /// Write the details that this round of repair has fetched. Answered by `storedCopies`.
     case storeCopies(UInt64, [LargeDetails])
-    /// Don't write these, if they still wait for space, and make the others so far durable. `stored` answers.
+    /// Skip these details if they still wait for space, and make all others durable. Answered by `stored`.
     case drop(keys: Set<UInt64>)
-    /// Make all details so far durable. `synced` answers with the same number, once that has worked.
+    /// Make all written details durable. Answered by `synced` with the same number, once the sync has succeeded.
     case sync(UInt64)
-    /// `read` answers with the same number. `asStored`: details that are compressed in their file stay so.
+    /// Read these details. Answered by `read` with the same number. `asStored`: don't decompress them.
     case read(UInt64, [DetailsReference], asStored: Bool)
-    /// Find the details that this state names and the files lack, apart from these keys. `audited` answers.
+    /// List the details that this state refers to and the files lack, except for these keys. Answered by `audited`.
     case audit(UInt64, BoardMachine, except: Set<UInt64>)
-    /// `tended` answers.
+    /// Run a round of upkeep, such as scrubbing and deleting unused details. Answered by `tended`.
     case tend(DetailsOrders)
-    /// Not for the files: it answers `wantedForBackup`.
+    /// Pass these details to a backup, in answer to `wantedForBackup`. Nothing is written.
     case lend(DetailsLoan)
 }
 
-/// What a round of upkeep goes by.
+/// The engine's instructions for one round of upkeep of the details files.
 package struct DetailsOrders: Sendable {
     /// In monotonic milliseconds.
     package var now: UInt64
-    /// Nothing waits for details that a snapshot at this position, or an earlier one, doesn't name. Nil to collect nothing.
+    /// Snapshots up to this position may decide which details are unused: no search or archive page needs older ones. Nil to
+    /// delete nothing.
     package var collectsThrough: UInt64?
-    /// The log continues no snapshot of an earlier entry.
+    /// Snapshots before this index needn't keep their details, since the log no longer continues them.
     package var logBase: UInt64 = 0
     /// How many files should have each record.
     package var copies = 1
     package var isDiskShort = false
     /// The disk is full, apart from what is left of the reserve.
     package var isOnReserve = false
-    /// No majority can store the details without this node, so they may draw on its reserve.
+    /// No majority can store the details without this node, so writing them may use its reserve.
     package var isNeeded = false
-    /// The node lacks some details, or may. Damaged files then stay.
+    /// The node may lack some details, so damaged files are kept.
     package var isLacking = false
-    /// An operator wants all details erased whose jobs were purged up to this position.
+    /// An operator has asked to erase the details of all jobs that were purged up to this position.
     package var erasesThrough: UInt64?
 
     package init(now: UInt64) { self.now = now }
 }
 
+/// The result of one round of upkeep.
 package struct DetailsProgress: Sendable, Equatable {
     package var fileBytes: UInt64 = 0
-    /// The orders' `erasesThrough`, once that is done.
+    /// The position of `DetailsOrders.erasesThrough`, once that erasure is complete.
     package var erasedThrough: UInt64?
-    /// The next round has work too.
+    /// Work is left, so the next round should start at once.
     package var hasMore = false
-    /// Some details wait for space.
+    /// Some details wait for disk space.
     package var isFull = false
 
     package init() {}
 }
 
-/// What the engine is told of the details files.
-package enum DetailsReport: Sendable, Equatable {
+/// What the details files tell the engine, mostly in answer to `DetailsWork`.
+package enum DetailsWorkResult: Sendable, Equatable {
     case stored(keys: [UInt64])
-    /// The count is 0 if there was no room for them.
+    /// The round of repair, and how many details were written: 0 if the disk had no room.
     case storedCopies(UInt64, count: Int)
     case synced(UInt64)
-    /// Those that the files have; nil if they can't be read now.
+    /// The requested details that the files have; nil if the files can't be read now.
     case read(UInt64, [LargeDetails]?)
-    /// In the order of their keys.
+    /// `lacking` is sorted by key.
     case audited(UInt64, lacking: [DetailsReference])
     case tended(DetailsProgress)
     /// A record was found damaged or missing.
     case damaged(reason: String)
-    /// A backup needs these, and the files lack them. `lend` answers with the same number.
+    /// A backup needs these details, and the files lack them. Answered by `lend` with the same number.
     case wantedForBackup(UInt64, [DetailsReference])
 }

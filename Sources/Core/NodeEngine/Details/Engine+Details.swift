@@ -4,7 +4,8 @@ import WireFormat
 
 // Connects `Details` with the boards, the archive, the files and the peers. The files belong to the code that runs the engine.
 extension Engine {
-    /// Takes the details that an entry has set. Those of its finished jobs are filled in now, while the cache still has them.
+    /// Moves the details that an entry has set into the cache. Jobs that the entry has finished get their details now, while the
+    /// cache still has them.
     mutating func takeDetails(setBy entry: Entry) {
         details.isInUse = true
         let step = state.moveDetails(to: &details.cache)
@@ -15,7 +16,8 @@ extension Engine {
         }
     }
 
-    /// Called at the end of each turn. `firstEffect`: where the turn's effects begin.
+    /// Fills details into the turn's answers, and advances searches and repair. Called at the end of each turn. `firstEffect`:
+    /// the offset of the turn's first effect.
     mutating func tendDetails(firstEffect: Int) {
         var filled = firstEffect
         repeat {
@@ -33,11 +35,12 @@ extension Engine {
             details.cache.unwrittenBytes > settings.details.unwrittenBytes || unreadDetailsBytes > settings.details.unreadBytes
     }
 
-    /// Called on each tick.
+    /// Times out searches, and starts the upkeep, reports and holds that are due. Called on each tick.
     mutating func tickDetails() {
         let now = turn.now.monotonic
         if !details.searches.isIdle {
-            let (connections, leads) = (connections, leader.term > 0)
+            let connections = connections
+            let leads = leader.term > 0
             details.searches.tick(
                 searchContext,
                 isWanted: { search in
@@ -49,7 +52,7 @@ extension Engine {
         if var orders = details.upkeep.beginRound(now: now) {
             let waiting = [details.searches.firstPosition, archive.queue.firstUnfilled].compactMap(\.self)
             orders.collectsThrough = waiting.reduce(state.machine.lastPosition, min)
-            // Not the replica's base: a start moves that past damaged blocks, which may come back.
+            // The replica's base would be wrong here: a start moves it past damaged blocks, which may be repaired later.
             if replica.durableIndex >= details.installed { orders.logBase = details.installed }
             orders.copies = replica.members.isOnlyVoter ? 2 : 1
             orders.isDiskShort = isDiskShortForDetails
@@ -60,7 +63,7 @@ extension Engine {
         }
         if details.peers.isReportDue(now: now) {
             reviewDisksForBacklog()
-            reportCondition()
+            sendDetailsReport()
             logDetails()
         }
         sweepHolds()
@@ -70,8 +73,8 @@ extension Engine {
 
     mutating func store(_ leaving: [LargeDetails]) { if !leaving.isEmpty { effects.append(.details(.store(leaving))) } }
 
-    mutating func take(_ report: DetailsReport) {
-        switch report {
+    mutating func take(_ result: DetailsWorkResult) {
+        switch result {
         case .stored(let keys): details.cache.stored(keys)
         case .storedCopies(let round, let count): details.repair.stored(round, count: count)
         case .synced(let number): details.upkeep.synced(number)
@@ -88,19 +91,20 @@ extension Engine {
     // MARK: Searches
 
     private var searchContext: DetailsSearches.Context {
-        let conditions = detailsPeers.map { (peer: $0, condition: condition(of: $0)) }
-        // The leader has the most work.
-        func rank(_ peer: NodeID, _ condition: DetailsCondition?) -> (Int, Int, NodeID) {
-            (condition.map { $0.isWhole ? 0 : 1 } ?? (isReachable(peer) ? 1 : 2), peer == replica.leader ? 1 : 0, peer)
+        let reports = detailsPeers.map { (peer: $0, report: detailsReport(of: $0)) }
+        // Peers that have all details are asked first. Among equals the leader comes last, since it has the most work.
+        func rank(_ peer: NodeID, _ report: DetailsReport?) -> (Int, Int, NodeID) {
+            (report.map { $0.isWhole ? 0 : 1 } ?? (isReachable(peer) ? 1 : 2), peer == replica.leader ? 1 : 0, peer)
         }
         return DetailsSearches.Context(
             now: turn.now.monotonic, id: replica.id, configuration: replica.configuration,
-            peers: conditions.sorted { rank($0.peer, $0.condition) < rank($1.peer, $1.condition) }.map(\.peer),
-            running: conditions.filter { $0.condition != nil || isReachable($0.peer) }.map(\.peer),
-            wholeLeader: replica.leader.flatMap { $0 != replica.id && condition(of: $0)?.isWhole == true ? $0 : nil })
+            peers: reports.sorted { rank($0.peer, $0.report) < rank($1.peer, $1.report) }.map(\.peer),
+            running: reports.filter { $0.report != nil || isReachable($0.peer) }.map(\.peer),
+            wholeLeader: replica.leader.flatMap { $0 != replica.id && detailsReport(of: $0)?.isWhole == true ? $0 : nil })
     }
 
-    /// The members that a lagging node knows of may all have been replaced.
+    /// The peers to ask for details. They include the leader and the members in a fetched snapshot, since all members that a
+    /// lagging node knows of may have been replaced.
     private var detailsPeers: [NodeID] {
         let later = (snapshots.incoming?.state.configuration?.members ?? []) + (replica.leader.map { [$0] } ?? [])
         return later.reduce(into: replica.peers) { if $1 != replica.id, !$0.contains($1) { $0.append($1) } }
@@ -124,7 +128,8 @@ extension Engine {
             let lost = search.isLost ? search.open.map(\.key) : []
             switch search.purpose {
             case .answer(let client, let response):
-                // The files report the damage later. Until then the repair would count as settled, and the hold be lifted.
+                // The files report the damage only later. Without an audit now, the repair would count as settled, and the job
+                // would be released again.
                 if !lost.allSatisfy(details.repair.lost.contains) { details.repair.suspect() }
                 finish(response, to: client, after: search)
             case .pages:
@@ -140,7 +145,7 @@ extension Engine {
                 advanceRepair()
             case .backup(let number, let count): lend(search.foundDetails, of: count, number)
             case .question(let peer, let number):
-                // To say that they are lacking would be wrong while the files can't be read.
+                // While the files can't be read, the peer gets no answer: it would take one as proof that they lack the details.
                 guard search.open.isEmpty || search.isLost else { continue }
                 effects.append(.details(.answer(number, position: search.began.position, search.foundDetails), to: peer))
             }
@@ -172,10 +177,10 @@ extension Engine {
     mutating func receive(details bytes: [UInt8], from peer: NodeID) {
         guard let message = bytes.withUnsafeBytes({ try? DetailsMessage.decode($0) }) else { return }
         switch message {
-        case .report(let condition):
+        case .report(let report):
             guard detailsPeers.contains(peer) else { return }
-            details.peers.reports.take(condition, from: peer, now: turn.now.monotonic)
-            details.keeping.take(condition, from: peer)
+            details.peers.reports.take(report, from: peer, now: turn.now.monotonic)
+            details.own.take(report, from: peer)
         case .question(let number, let references):
             details.isInUse = true
             search(references, for: .question(peer, number))
@@ -184,36 +189,37 @@ extension Engine {
         }
     }
 
-    mutating func reportCondition() {
-        var condition = ownCondition
-        condition.wantsSnapshot = wantsFurtherMark
-        for peer in detailsPeers { effects.append(.details(.report(condition), to: peer)) }
+    mutating func sendDetailsReport() {
+        var report = ownDetailsReport
+        report.wantsSnapshot = wantsFurtherMark
+        for peer in detailsPeers { effects.append(.details(.report(report), to: peer)) }
     }
 
-    private var ownCondition: DetailsCondition {
-        DetailsCondition(
+    private var ownDetailsReport: DetailsReport {
+        DetailsReport(
             isWhole: details.repair.isSettled && !details.upkeep.isFull, hasLosses: details.repair.mayRecoverLosses,
             isNearlyFull: room.backlog.isNearlyFull
         )
     }
 
-    /// Nil for a silent peer.
-    func condition(of node: NodeID) -> DetailsCondition? {
-        node == replica.id ? ownCondition : details.peers.reports.fresh(of: node, now: turn.now.monotonic)
+    /// The node's recent report about its details; nil for a silent peer.
+    func detailsReport(of node: NodeID) -> DetailsReport? {
+        node == replica.id ? ownDetailsReport : details.peers.reports.fresh(of: node, now: turn.now.monotonic)
     }
 
-    /// Whether a change of voters waits until this member has all details that another one has, or a silent one may.
+    /// Whether a change of voters must wait, because this member lacks details that another member has, or a silent one may have.
     func lacksDetails(_ member: NodeID) -> Bool {
         guard state.machine.largeDetailsBytes > 0 else { return false }
-        guard let condition = condition(of: member), condition.isWhole else { return true }
-        // That a peer has returned isn't enough: the member must have asked it since.
-        return condition.hasLosses && turn.now.monotonic >= details.peers.acceptsLossesUntil
+        guard let report = detailsReport(of: member), report.isWhole else { return true }
+        // It isn't enough that a silent peer has returned: the member must have asked it since.
+        return report.hasLosses && turn.now.monotonic >= details.peers.acceptsLossesUntil
     }
 
     // MARK: Operators
 
     private mutating func logDetails() {
-        let (missing, lost) = (details.repair.absent, details.repair.lost.count)
+        let missing = details.repair.absent
+        let lost = details.repair.lost.count
         let old = exchange(&details.logged, with: (missing > 0, lost))
         if lost > old.lost { effects.append(.notice(.details(.lost(lost)))) }
         if missing > 0, !old.isMissing { effects.append(.notice(.details(.missing(missing)))) }
@@ -223,9 +229,12 @@ extension Engine {
     var backlogStatus: BacklogStatus {
         var status = BacklogStatus()
         status.refusal = leader.term > 0 ? room.backlog.refusal : .nothing
-        (status.bytes, status.limit) = (UInt64(state.machine.largeDetailsBytes), settings.details.limit)
-        (status.missing, status.lost) = (UInt64(details.repair.absent), UInt64(details.repair.lost.count))
-        (status.fileBytes, status.heldCount) = (details.upkeep.fileBytes, UInt64(state.machine.heldCount))
+        status.bytes = UInt64(state.machine.largeDetailsBytes)
+        status.limit = settings.details.limit
+        status.missing = UInt64(details.repair.absent)
+        status.lost = UInt64(details.repair.lost.count)
+        status.fileBytes = details.upkeep.fileBytes
+        status.heldCount = UInt64(state.machine.heldCount)
         status.heldJobs = state.machine.heldJobs(limit: BacklogStatus.maxHeldJobs).map(\.job)
         return status
     }

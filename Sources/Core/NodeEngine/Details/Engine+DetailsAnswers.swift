@@ -2,9 +2,10 @@ import BoardState
 import Consensus
 import WireFormat
 
-// Puts large details into answers. The bytes never change, so an answer stays true while it waits for them.
+// Puts large details into answers. Details never change, so an answer stays valid while it waits for them.
 extension Engine {
-    /// Fills the answers from this offset on, and takes out those whose details aren't in memory. All answers pass here.
+    /// Fills cached details into the answers in `effects`, from this offset on. An answer that needs other details is taken out
+    /// until a search has found them. All answers pass through here.
     mutating func fillDetails(from start: Int) {
         var answers = exchange(&effects, with: [])
         let waiting: [(ClientReference, Response)] = answers.takeAnswers(from: start) { response in
@@ -17,7 +18,8 @@ extension Engine {
         for (client, response) in waiting { search(for: response, client) }
     }
 
-    /// For an answer that waits for a read round, during which its details could leave the cache without reaching a file.
+    /// Fills in cached details early, for an answer that waits for a read round. During that wait they could leave the cache
+    /// without reaching a file.
     func filledFromCache(_ outcome: Outcome) -> Outcome { details.isInUse ? outcome.changingJobs(details.cache.fill) : outcome }
 
     private mutating func search(for response: Response, _ client: ClientReference) {
@@ -33,6 +35,7 @@ extension Engine {
         search(references, for: .answer(client, response))
     }
 
+    /// Completes an answer with what its search has found, and sends it. If details are lost, `answerWithoutDetails` takes over.
     mutating func finish(_ response: Response, to client: ClientReference, after search: DetailsSearch) {
         if search.isForRead, connections.paid(search.bytes, to: client.connection) { reads.unblocked(client.connection) }
         var response = response
@@ -44,7 +47,7 @@ extension Engine {
         details.holds.waiting.append((client, response))
     }
 
-    /// False if a job has ended while the answer waited, so that its details may rightly be gone.
+    /// False if a job in the answer has ended while the answer waited. Its details may then have been deleted, and aren't lost.
     private func isCurrent(_ response: Response) -> Bool {
         var isCurrent = true
         response.forEachJob { job in
@@ -61,7 +64,7 @@ extension Engine {
 
     // MARK: Lost details
 
-    /// Gives the answers whose details are lost, and first has the jobs held that they claim.
+    /// Sends the answers whose details are lost. If an answer claims such a job, the leader first holds that job.
     mutating func answerWithoutDetails() {
         var holds: [JobHold] = []
         for (client, var response) in exchange(&details.holds.waiting, with: []) {
@@ -80,7 +83,7 @@ extension Engine {
         if mayPropose(for: .holds) { propose(Array(holds.prefix(BoardLimits.holds))) }
     }
 
-    /// Called on each tick. Holds jobs before a worker meets them, and releases those whose details are back.
+    /// Holds jobs with lost details before a worker claims them, and releases those whose details are back. Called on each tick.
     mutating func sweepHolds() {
         guard !details.repair.lost.isEmpty || state.machine.heldCount > 0, details.repair.isSettled, mayPropose(for: .holds)
         else { return }
@@ -107,7 +110,7 @@ extension Engine {
         return (Self.readsAreBehind, .unreadDetails)
     }
 
-    /// What answers and the archive wait for.
+    /// The bytes of details that answers and the archive are waiting to read.
     var unreadDetailsBytes: Int { details.searches.answerBytes + archive.queue.unreadBytes }
 
     private static let readsAreBehind = JobboardError(
@@ -115,16 +118,24 @@ extension Engine {
 }
 
 extension DetailsCache {
-    /// Leaves the job as it is unless its details are here.
+    /// Gives the job its details if they are cached.
     fileprivate func fill(_ job: inout Job) {
         if let bytes = job.detailsReference.flatMap({ self[$0] }) { job.fill(with: bytes) }
     }
 }
 
 extension DetailsRepair {
-    /// The repair keeps looking for lost details. If each read did too, it would wait for every node that is down.
+    /// Marks the job's details as lost if the repair knows that. A read then needn't search, and wait for every node that is
+    /// down.
     fileprivate func markIfLost(_ job: inout Job) {
         if let key = job.detailsReference?.key, lost.contains(key) { job.fill(with: nil) }
+    }
+
+    /// The job for a brief list, which still says whether its details are lost.
+    func withoutBody(_ job: Job) -> Job {
+        var job = job
+        markIfLost(&job)
+        return job.withoutBody
     }
 }
 

@@ -38,7 +38,8 @@ extension Engine {
     mutating func propose(_ format: DataFormat) {
         var next = replica.configuration
         if format.has(.historyMark), !next.format.has(.historyMark) {
-            (next.began, next.mark) = (turn.now.wall, routes.gate.mark)
+            next.began = turn.now.wall
+            next.mark = routes.gate.mark
         }
         next.format = format
         drive(.reconfigure(next))

@@ -5,7 +5,7 @@ import Consensus
 struct Diagnosis {
     /// How many times slower than a majority a sick disk or link is.
     private static let factor: UInt64 = 4
-    /// Of the last 64 reports on a link, 32 each way.
+    /// The fewest losses that count, among the last 64 reports on a link (32 each way).
     private static let minLosses = 5
     private static let minQueueDelay: UInt64 = 10
 

@@ -49,7 +49,11 @@ struct LinkMonitor: Sendable {
     }
 
     /// A part of a large message has arrived.
-    mutating func flowed(now: UInt64) { (heardAt, streamHeardAt, flowedAt) = (now, now, now) }
+    mutating func flowed(now: UInt64) {
+        heardAt = now
+        streamHeardAt = now
+        flowedAt = now
+    }
 
     func isFresh(now: UInt64, timeout: UInt64) -> Bool { heardAt.map { now - $0 <= 2 * timeout } ?? false }
 

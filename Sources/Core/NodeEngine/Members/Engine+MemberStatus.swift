@@ -17,8 +17,10 @@ extension Engine {
         let nodes = Set(configuration.members + routes.directory.addresses.keys).sorted().map { id in
             var node = MembershipStatus.Node(
                 id: id.rawValue, clientAddress: routes.directory.addresses[id] ?? "", role: configuration.role(of: id))
-            (node.isWanted, node.isConnected) = (configuration.finalVoters.contains(id), isReachable(id))
-            (node.durable, node.silence) = (durable(at: id), replica.silence(of: id))
+            node.isWanted = configuration.finalVoters.contains(id)
+            node.isConnected = isReachable(id)
+            node.durable = durable(at: id)
+            node.silence = replica.silence(of: id)
             return node
         }
         let isStable = configuration.phase == .stable && replica.members.logged.pending == nil

@@ -17,7 +17,8 @@ extension Engine {
 
     /// The configuration to append; nil if the cluster has these voters or is on its way to them.
     private func configuration(for change: MemberChange) throws(JobboardError) -> Configuration? {
-        let (current, wanted) = (replica.configuration, Set(change.voters).sorted().map { NodeID($0) })
+        let current = replica.configuration
+        let wanted = Set(change.voters).sorted().map { NodeID($0) }
         guard !settings.hasTestClock else { throw JobboardError(.unsupported, "a node with a test clock stays on its own") }
         // A change that is stuck would block the upgrade, so it can be cancelled.
         guard servesClients || current.phase != .stable else { throw oldFormatRefusal }
@@ -75,9 +76,9 @@ extension Engine {
             case .behind: "node \(node) is catching up"
             case .shortOfDisk: "node \(node) is short of disk space"
             case .shortOfMemory: "node \(node) has too little memory for the jobs"
-            case .lacksArchive where ArchivePart.allCases.contains(where: { archive.holding($0, of: node)?.isShort == true }):
+            case .lacksArchive where ArchivePart.allCases.contains(where: { archive.inventory($0, of: node)?.isShort == true }):
                 "node \(node) has no disk space for the archive of the nodes that leave"
-            case .lacksArchive where lacksDetails(node) && condition(of: node)?.isWhole == true:
+            case .lacksArchive where lacksDetails(node) && detailsReport(of: node)?.isWhole == true:
                 "node \(node) lacks details that a silent node may have (see 'jobboard declare-lost')"
             case .lacksArchive where lacksDetails(node): "node \(node) is still copying the details of jobs"
             case .lacksArchive: "node \(node) is still copying the archive"
@@ -105,7 +106,7 @@ extension Engine {
     mutating func reportConfiguration(formerFormat: DataFormat) {
         guard let configuration = state.configuration else { return }
         if configuration.format > formerFormat { effects.append(.notice(.format(configuration.format))) }
-        if !formerFormat.has(.archive), state.machine.hasArchive, state.history.hasJournal {
+        if !formerFormat.has(.archive), state.machine.hasArchive, state.recentEvents.hasJournal {
             archive.submit(.beginArchive, into: &effects)
         }
         effects.append(.notice(.members(configuration)))

@@ -46,15 +46,32 @@ extension Engine {
         case .end(let board, let id):
             guard let job = state.machine.job(id, on: board) else { return .failed(BoardMachine.noJob(id, on: board)) }
             return job.state == .complete || job.state == .trashed ? .job(job) : nil
+        case .output(let query):
+            let response = finalAnswer(on: wait)
+            // A follower of one topic gets an empty page too if it skips much, so that no wake-up has to skip that again.
+            guard case .output(let page) = response, page.entries.isEmpty, page.unknownJobsDroppedThrough == nil,
+                state.machine.countEntries(of: query) < Self.mostSkippedEntries
+            else { return response }
+            return nil
+        case .answer:
+            let response = finalAnswer(on: wait)
+            if case .request(let status) = response, status.state == .pending { return nil }
+            return response
         }
     }
+
+    private static let mostSkippedEntries = 256
 
     /// Wakes the requests that wait for a change that an applied entry has made.
     mutating func wakeParked(_ events: [JobEvent]) {
         if !parked.waits.isEmpty {
             for event in events where event.kind == .consumed || event.kind == .trashed {
-                if let job = event.job { parked.waits.wake(.end(board: event.board, job)) }
+                guard let job = event.job else { continue }
+                parked.waits.wake(.end(board: event.board, job))
+                parked.waits.wakeFollowers(of: JobKey(board: event.board, id: job))
             }
+            for job in state.machine.newOutput { parked.waits.wakeFollowers(of: job) }
+            for key in state.machine.newAnswers { parked.waits.wake(.answer(key)) }
         }
         wakeReopened()
         leader.claims.parked.expireClaims(ofSessionsEndedIn: state.machine)
@@ -108,10 +125,16 @@ extension Engine {
     }
 
     private func finalAnswer(on wait: ParkedWaits.Kind) -> Response {
-        switch wait {
-        case .claimable(let board): .ready(state.machine.hasClaimableJob(board: board))
-        case .end(let board, let id):
-            state.machine.job(id, on: board).map { .job($0) } ?? .failed(BoardMachine.noJob(id, on: board))
+        do throws(JobboardError) {
+            return switch wait {
+            case .claimable(let board): .ready(state.machine.hasClaimableJob(board: board))
+            case .end(let board, let id):
+                state.machine.job(id, on: board).map { .job($0) } ?? .failed(BoardMachine.noJob(id, on: board))
+            case .output(let query): .output(try state.machine.output(query, at: time))
+            case .answer(let key): .request(try state.machine.status(of: key, at: time))
+            }
+        } catch {
+            return .failed(error)
         }
     }
 

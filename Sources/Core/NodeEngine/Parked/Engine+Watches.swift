@@ -10,7 +10,7 @@ extension Engine {
 
     mutating func startWatch(_ board: String?, _ start: WatchStart, _ filter: JobFilter, _ client: ClientReference) {
         if let refusal = refusal(ofBoard: board) { return effects.append(.reply(client, .failed(refusal))) }
-        let next = state.history.nextPosition
+        let next = state.recentEvents.nextPosition
         // The position of the last event that the client knows.
         let known =
             switch start {
@@ -37,8 +37,8 @@ extension Engine {
 
     /// The oldest position that a watch can begin with.
     private var oldestKept: UInt64 {
-        let stored = archivePlan(.events).map { $0.lost.ranges.last?.upperBound ?? $0.first } ?? journal.oldestEvent
-        return min(state.history.oldestInMemory, stored ?? .max)
+        let stored = archivePlan(.events).map { $0.lost.ranges.last?.upperBound ?? $0.first } ?? archiveRequests.oldestEvent
+        return min(state.recentEvents.oldestInMemory, stored ?? .max)
     }
 
     /// The positions that a restore has jumped over, if this is one of them.
@@ -85,7 +85,10 @@ extension Engine {
         var known = positions.lowerBound - 1
         for (client, itsKnown) in clients {
             // Nearly always the same for all of them.
-            if itsKnown != known { (known, batch.after) = (itsKnown, JobEvent.Cursor(after: itsKnown)) }
+            if itsKnown != known {
+                known = itsKnown
+                batch.after = JobEvent.Cursor(after: itsKnown)
+            }
             effects.append(.reply(client, .events(batch)))
         }
     }
@@ -103,20 +106,22 @@ extension Engine {
 
     /// Sends the next events from memory, or lets the watch wait for the journal.
     private mutating func send(_ slice: Watches.Slice) {
-        guard slice.from >= state.history.oldestInMemory else {
+        guard slice.from >= state.recentEvents.oldestInMemory else {
             if let skip = skip(at: slice.from) { return send([], next: skip.upperBound, records: 1, to: slice) }
-            let isKept = archivePlan(.events)?.keeps(slice.from) ?? journal.hasEvent(at: slice.from)
+            let isKept = archivePlan(.events)?.keeps(slice.from) ?? archiveRequests.hasEvent(at: slice.from)
             guard isKept else { return end(slice, compacted(slice.from)) }
             parked.watches.awaitJournal(slice.ticket)
-            return journal.addWatch(slice.ticket, of: parked.watches)
+            return archiveRequests.addWatch(slice.ticket, of: parked.watches)
         }
         var events: [JobEvent] = []
         let matcher = FilterMatcher(slice.filter, now: state.machine.now)
         // Preparing a long filter takes as long as examining many events.
         let preparation = slice.filter.byteCount / 64
-        var (next, bytes, records) = (slice.from, 0, 0)
-        while next < state.history.nextPosition, bytes < Self.sliceBytes, records < Self.sliceRecords {
-            let event = state.history[next]
+        var next = slice.from
+        var bytes = 0
+        var records = 0
+        while next < state.recentEvents.nextPosition, bytes < Self.sliceBytes, records < Self.sliceRecords {
+            let event = state.recentEvents[next]
             next += 1
             records += matcher.records(toSearch: event.failure)
             guard slice.board == nil || event.board == slice.board, matcher.takes(event) else { continue }
@@ -127,7 +132,7 @@ extension Engine {
     }
 
     /// The journal was read for a watch.
-    mutating func take(_ answer: JournalAnswer, forWatch ticket: UInt64) {
+    mutating func take(_ answer: ArchiveAnswer, forWatch ticket: UInt64) {
         // Watches of closed connections are removed in a later turn.
         guard let slice = parked.watches.awaitingJournal(ticket), connections.contains(slice.client.connection) else { return }
         switch answer {
@@ -137,7 +142,7 @@ extension Engine {
             parked.watches.stopAwaitingJournal(ticket, isQueued: !canReceive)
             if canReceive { send(events, next: next, records: events.count, to: slice) }
         case .missing, .unfinished: end(slice, compacted(slice.from))
-        case .unavailable, .finished, .scanned, .blocks: end(slice, journalContext.unreadable(.events))
+        case .unavailable, .finished, .scanned, .blocks: end(slice, archiveReadContext.unreadable(.events))
         }
     }
 
@@ -154,7 +159,7 @@ extension Engine {
             effects.append(.reply(slice.client, .events(batch)))
         }
         let known = events.isEmpty && !isBookmark ? slice.known : next - 1
-        parked.watches.sent(slice.client, through: known, next: next < state.history.nextPosition ? next : nil)
+        parked.watches.sent(slice.client, through: known, next: next < state.recentEvents.nextPosition ? next : nil)
     }
 
     private mutating func end(_ slice: Watches.Slice, _ error: JobboardError) {

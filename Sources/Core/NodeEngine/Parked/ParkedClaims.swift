@@ -66,7 +66,7 @@ struct ParkedClaims: Sendable {
     private var nextTicket: UInt64 = 1
     /// The approximate size in memory.
     private(set) var byteCount = 0
-    var holds = BoardHolds()
+    var throttle = WorkflowThrottle()
 
     var isEmpty: Bool { claims.isEmpty }
     var count: Int { claims.count }
@@ -167,7 +167,7 @@ struct ParkedClaims: Sendable {
         while left > 0, let slot = boards[board]?.openings.first {
             left -= 1
             if let job = machine.readyJob(slot), job.board == board, let ticket = firstClaim(fitting: job),
-                holds.minRanks[board] == nil || request(ticket).map(machine.mayClaim) == true
+                throttle.minRanks[board] == nil || request(ticket).map(machine.mayClaim) == true
             {
                 boards[board]!.isServingOpening = true
                 return remove(ticket)
@@ -195,7 +195,7 @@ struct ParkedClaims: Sendable {
     /// What a claim would ask for if it were admitted now.
     private func request(_ ticket: UInt64) -> ClaimNext? {
         guard case .claimNext(let want)? = claims[ticket]?.call.command else { return nil }
-        return holds.applied(to: want)
+        return throttle.applied(to: want)
     }
 
     private func firstClaim(fitting job: ReadyJob) -> UInt64? {
@@ -257,7 +257,8 @@ struct ParkedClaims: Sendable {
     mutating func removeAll() -> [Write] {
         var tickets: [UInt64] = []
         claims.forEach { ticket, _ in tickets.append(ticket) }
-        let (all, next) = (claims, nextTicket)
+        let all = claims
+        let next = nextTicket
         self = ParkedClaims()
         nextTicket = next
         return tickets.sorted().compactMap { all[$0] }
@@ -293,7 +294,9 @@ struct ParkedClaims: Sendable {
     /// flight.
     func checkInvariants(_ machine: BoardMachine, mayWait: (String) -> Bool) {
         invariant(index.count == claims.count, "\(claims.count) claims are parked, \(index.count) are in the index")
-        var (inBoards, inGroups, bytes) = (0, 0, 0)
+        var inBoards = 0
+        var inGroups = 0
+        var bytes = 0
         boards.forEach { _, board in
             inBoards += board.tickets.count
             board.groups.forEach { _, groups in for group in groups { inGroups += group.tickets.count } }
@@ -309,7 +312,7 @@ struct ParkedClaims: Sendable {
             inGroups -= want.queues.count
             if write.call.key != nil { withKey -= 1 }
             guard claims.count <= 1000, boards[want.board]?.isMarked == false, !mayWait(want.board) else { return }
-            let waitsInVain = machine.hasClaimable(holds.applied(to: want))
+            let waitsInVain = machine.hasClaimable(throttle.applied(to: want))
             invariant(!waitsInVain, "a job is ready on \(want.board), and a claim that it fits waits for it")
         }
         invariant(inGroups == 0, "the groups differ from the claims that are parked")

@@ -2,7 +2,7 @@ import Consensus
 import DequeModule
 import BoardState
 
-/// Requests that wait, at any node, for a board to have a claimable job or for a job to end.
+/// Requests that wait, at any node, for a board to have a claimable job, or for a job's end, output or answer.
 ///
 /// An event wakes only the requests that wait for it. Each turn answers a limited number of them; the others are answered in
 /// the following turns, if the condition still holds.
@@ -11,6 +11,10 @@ struct ParkedWaits: Sendable {
     enum Kind: Hashable, Sendable {
         case claimable(String)
         case end(board: String, JobID)
+        indirect case output(OutputQuery)
+        indirect case answer(RequestKey)
+
+        var followed: JobKey? { if case .output(let query) = self { JobKey(board: query.board, id: query.job) } else { nil } }
     }
 
     private struct Wait: Sendable {
@@ -24,6 +28,8 @@ struct ParkedWaits: Sendable {
     private var index = ClientIndex()
     /// The tickets of the requests that wait for the same, first come, first served.
     private var groups = SplitDictionary<Kind, SortedPages<UInt64>>()
+    /// The tickets of each job's followers, who may each be at another position.
+    private var followers = SplitDictionary<JobKey, SortedPages<UInt64>>()
     /// Conditions that may hold now, with requests that are not answered yet.
     private var due: Deque<Kind> = []
     private var dueKinds: Set<Kind> = []
@@ -43,6 +49,7 @@ struct ParkedWaits: Sendable {
         waits[ticket] = Wait(client: client, kind: kind, deadline: deadline)
         index.insert(ticket, for: client)
         groups[kind, default: SortedPages()].insert(ticket)
+        if let job = kind.followed { followers[job, default: SortedPages()].insert(ticket) }
         deadlines.insert(ParkedDeadline(deadline: deadline, ticket: ticket))
         byteCount += Self.bytes(of: kind)
     }
@@ -50,6 +57,8 @@ struct ParkedWaits: Sendable {
     static func bytes(of kind: Kind) -> Int {
         switch kind {
         case .claimable(let board), .end(let board, _): 192 + 2 * board.utf8.count
+        case .output(let query): 384 + query.board.utf8.count + (query.topic?.utf8.count ?? 0)
+        case .answer(let key): 256 + key.board.utf8.count + key.id.utf8.count
         }
     }
 
@@ -57,6 +66,12 @@ struct ParkedWaits: Sendable {
     mutating func wake(_ kind: Kind) {
         guard !groups.isEmpty, groups[kind] != nil, dueKinds.insert(kind).inserted else { return }
         due.append(kind)
+    }
+
+    /// The job has new output, or has ended.
+    mutating func wakeFollowers(of job: JobKey) {
+        guard !followers.isEmpty, let tickets = followers[job] else { return }
+        tickets.forEach { if let kind = waits[$0]?.kind { wake(kind) } }
     }
 
     /// Any condition may hold now, since a snapshot was installed. Wakes all waits, in the order of parking.
@@ -118,6 +133,10 @@ struct ParkedWaits: Sendable {
         index.remove(wait.client)
         groups[wait.kind]?.remove(ticket)
         if groups[wait.kind]?.isEmpty == true { groups[wait.kind] = nil }
+        if let job = wait.kind.followed {
+            followers[job]?.remove(ticket)
+            if followers[job]?.isEmpty == true { followers[job] = nil }
+        }
         deadlines.remove(ParkedDeadline(deadline: wait.deadline, ticket: ticket))
         byteCount -= Self.bytes(of: wait.kind)
         return wait
@@ -126,7 +145,8 @@ struct ParkedWaits: Sendable {
     /// Checks the invariants by looking at all requests.
     func checkInvariants() {
         invariant(index.count == waits.count, "\(waits.count) requests wait, \(index.count) are in the index")
-        var (grouped, bytes) = (0, 0)
+        var grouped = 0
+        var bytes = 0
         groups.forEach { grouped += $1.count }
         waits.forEach { bytes += Self.bytes(of: $1.kind) }
         invariant(grouped == waits.count && deadlines.count == grouped, "the groups differ from the requests that wait")

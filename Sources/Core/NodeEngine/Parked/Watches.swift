@@ -91,7 +91,8 @@ struct Watches: Sendable {
         on board: String?, of positions: ClosedRange<UInt64>, isBlocked: (UInt64) -> Bool, mayBeSent: () -> Bool
     ) -> [(client: ClientReference, known: UInt64)] {
         var clients: [(client: ClientReference, known: UInt64)] = []
-        var (told, lagging): ([UInt64], [UInt64]) = ([], [])
+        var told: [UInt64] = []
+        var lagging: [UInt64] = []
         caughtUp[board]?.forEach { ticket in
             let watch = watches[ticket]!
             if watch.filter.isEmpty, !isBlocked(watch.client.connection), mayBeSent() {
@@ -209,7 +210,10 @@ struct Watches: Sendable {
     /// Checks the invariants by looking at all watches.
     func checkInvariants(nextPosition: UInt64) {
         invariant(index.count == watches.count, "\(watches.count) watches stand, \(index.count) are in the index")
-        var (caught, listed, awaiting, bytes) = (0, 0, 0, 0)
+        var caught = 0
+        var listed = 0
+        var awaiting = 0
+        var bytes = 0
         watches.forEach { _, watch in
             if watch.next == nil { caught += 1 }
             if watch.awaitsJournal { awaiting += 1 }

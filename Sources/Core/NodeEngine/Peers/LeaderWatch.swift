@@ -4,7 +4,7 @@ import WireFormat
 /// Notes which leaders this node has had, and why it lost them.
 struct LeaderWatch: Sendable {
     private(set) var changes = LeaderChanges()
-    /// Of the last leader known.
+    /// The term of the last known leader.
     private var term: Term?
     /// Why there is no leader at present; nil while there is one.
     private var loss: LeaderChangeReason? = .start

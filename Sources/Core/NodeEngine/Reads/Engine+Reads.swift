@@ -53,7 +53,10 @@ extension Engine {
 
     /// Answers a confirmed read at once if it is small and the turn has bytes left; others wait for their turn.
     private mutating func answer(_ read: Read) {
-        guard connections.contains(read.client.connection) else { return _ = reads.finish(read) }
+        guard connections.contains(read.client.connection) else {
+            _ = reads.finish(read)
+            return
+        }
         if case .repeated(let settled) = read.kind, settled.after > leader.writes.finishedBatches {
             return reads.waitForBatch(read)
         }
@@ -77,7 +80,7 @@ extension Engine {
         switch read.kind {
         case .query(.digest): askForDigest(read.client)
         case .query(.backup(.archive(let part, let positions))):
-            perform(journal.startBackup(of: part, in: positions, read.client, journalContext))
+            perform(archiveRequests.startBackup(of: part, in: positions, read.client, archiveReadContext))
         case .query(.backup(.start)) where settings.hasTestClock:
             reply(.failed(JobboardError(.unsupported, "a node with a test clock can't be backed up")), to: read.client)
         case .query(.backup(let step)):
@@ -85,11 +88,11 @@ extension Engine {
             effects.append(.backup(read.client, step, stored: replica.log.summary(at: min(state.index, replica.durableIndex))))
         case .query(let query) where query.needsLeader && leader.term == 0: redirectToLeader(read.client)
         case .query(.maintenance(let step)): reply(answer(step), to: read.client)
-        case .query(.history(let query)): perform(journal.startHistory(query, read.client, journalContext))
+        case .query(.history(let query)): perform(archiveRequests.startHistory(query, read.client, archiveReadContext))
         case .query(.jobs(let query)) where query.isStored && (awaitsArchivePlan || archivePlan(.finished) != nil):
-            perform(journal.startListing(query, read.client, journalContext))
+            perform(archiveRequests.startListing(query, read.client, archiveReadContext))
         case .query(.bulkPreview(let want, _)) where want.purgesComplete && awaitsArchivePlan:
-            reply(.failed(JournalContext.noPlanYet), to: read.client)
+            reply(.failed(ArchiveReadContext.noPlanYet), to: read.client)
         case .query(.bulkPreview(let want, let cursor))
         where state.machine.purgesArchive(want) && (cursor == nil || cursor?.archivePosition != nil):
             startPreview(want, inArchiveFrom: cursor?.archivePosition ?? 1, last: cursor?.last ?? .max, read.client)
@@ -165,7 +168,9 @@ extension Engine {
             return .owner(job.state == .claimed ? job.owner : nil)
         case .jobs(let query):
             do {
-                return .jobs(try state.machine.jobs(query, at: time))
+                var page = try state.machine.jobs(query, at: time)
+                if query.isBrief { page.jobs = page.jobs.map(details.repair.withoutBody) }
+                return .jobs(page)
             } catch {
                 return .failed(error)
             }
@@ -239,10 +244,13 @@ extension Engine {
         status.budgets = budgetReadings
         if details.isInUse { status.backlog = backlogStatus }
         if state.machine.format.has(.detailsOnDisk) { status.budgets += detailsReadings }
-        status.finishedSince = journal.finishedReach.time
-        if state.history.hasJournal { status.budgets.append(archive.queueReading) }
+        status.finishedSince = archiveRequests.finishedReach.time
+        if state.recentEvents.hasJournal { status.budgets.append(archive.queueReading) }
         if state.machine.hasArchive { addArchive(to: &status) }
-        if let snapshot = replica.snapshot { (status.snapshotIndex, status.snapshotDigest) = (snapshot.index, snapshot.digest) }
+        if let snapshot = replica.snapshot {
+            status.snapshotIndex = snapshot.index
+            status.snapshotDigest = snapshot.digest
+        }
         return status
     }
 }
@@ -272,7 +280,7 @@ extension Read.Kind {
             .query(.flow):
             true
         case .settled(let outcome): outcome.answerBytes > 4096
-        case .repeated, .again, .park(.end, _): true
+        case .repeated, .again, .park(.end, _), .park(.output, _), .park(.answer, _): true
         case .query, .heartbeat, .park, .watch: false
         }
     }
@@ -299,6 +307,8 @@ extension Response {
         case .bulkPreview(let preview):
             preview.sample.reduce(64) { $0 + $1.answerBytes } + 256 * (preview.notices.warnings + preview.notices.refusals).count
         case .flow(let answer): answer.byteCount
+        case .output(let page): page.byteCount
+        case .request(let status): 64 + status.value.count
         case .backup(let piece): 64 + piece.count
         case .alive(_, _, _, let jobs): jobs.reduce(64) { $0 + 32 + $1.board.utf8.count }
         case .owner, .count, .ready, .watching, .failed, .elsewhere, .otherTerm, .digest, .caller: 256

@@ -128,10 +128,10 @@ struct PendingReads: Sendable {
     func isOpen(_ read: Read) -> Bool { open[read.client] == read.ticket }
 
     func checkInvariants(applied: LogIndex) {
-        let held = unstarted + rounds.values.joined() + awaitingApply.flatMap(\.reads) + answers.all + repeated
-        invariant(held.count == count, "\(held.count) reads are held, not \(count)")
-        invariant(held.reduce(0) { $0 + $1.bytes } == byteCount, "reads take not \(byteCount) bytes")
-        invariant(held.count { $0.kind.isLarge } == large.values.reduce(0, +), "the count of listings differs from a recount")
+        let pending = unstarted + rounds.values.joined() + awaitingApply.flatMap(\.reads) + answers.all + repeated
+        invariant(pending.count == count, "\(pending.count) reads are held, not \(count)")
+        invariant(pending.reduce(0) { $0 + $1.bytes } == byteCount, "reads take not \(byteCount) bytes")
+        invariant(pending.count { $0.kind.isLarge } == large.values.reduce(0, +), "the count of listings differs from a recount")
         invariant(open.count <= count, "more reads are wanted than held")
         for group in awaitingApply { invariant(group.index > applied, "a read waits for entry \(group.index), which is there") }
     }

@@ -85,7 +85,8 @@ package struct BlockRepair: Sendable {
         }
         askedAt = now
         let peer = peers[turn % peers.count]
-        let (hopeful, refused) = (missing.filter { !refusals.isRefusedByAll($0) }, missing.filter(refusals.isRefusedByAll))
+        let hopeful = missing.filter { !refusals.isRefusedByAll($0) }
+        let refused = missing.filter(refusals.isRefusedByAll)
         let capacity = max(0, Self.window - hopeful.count)
         let first = refused.isEmpty ? 0 : turn / peers.count * capacity % refused.count
         return (hopeful + refused[first...] + refused[..<first]).prefix(Self.window).map {

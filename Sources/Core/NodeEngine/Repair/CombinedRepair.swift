@@ -121,9 +121,13 @@ struct CombinedRepair: Sendable {
     mutating func ended(_ block: MissingBlock, succeeded: Bool, lacksSpace: Bool = false, now: UInt64) {
         guard let current = attempt, current.block == block else { return }
         attempt = nil
-        guard !succeeded else { return failures[block] = nil }
+        guard !succeeded else {
+            failures[block] = nil
+            return
+        }
         var failure = failures[block] ?? Failure()
-        (failure.triedAt, failure.heard) = (now, current.answered)
+        failure.triedAt = now
+        failure.heard = current.answered
         if lacksSpace {
             failure.nextAt = now + Self.pauseForSpace
         } else if !current.isCombining {

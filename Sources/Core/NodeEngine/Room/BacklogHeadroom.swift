@@ -1,33 +1,38 @@
 import BoardRules
 import WireFormat
 
-/// Whether the cluster takes more large details. `backlog_bytes` has the thresholds of `MemoryHeadroom`. And once the details
-/// wouldn't fit into memory, they must not displace the archive from the disks.
+/// Decides whether the cluster accepts more large details. They are limited by `backlog_bytes`, with the same thresholds as in
+/// `MemoryHeadroom`. Once they exceed the memory limit, nearly full disks refuse them too, so that they don't displace the
+/// archive.
 struct BacklogHeadroom: Sendable {
-    /// 0 for none.
+    /// `backlog_bytes`; 0 for no limit.
     private var limit: UInt64 = 0
     private var used: UInt64 = 0
-    /// Posts are refused. This ends slightly below the limit at which it begins.
+    /// Posts with large details are refused. This begins at 90% of the limit and ends at 87.5%, so that it doesn't flap.
     private var isShort = false
-    /// This node's disk.
+    /// This node's disk is nearly full.
     private(set) var isNearlyFull = false
     /// The leader's disk, or too many others, are nearly full, and the details exceed the memory limit.
     var areDisksShort = false
-    /// False as long as no command can be refused, so that none needs to be looked at.
-    private(set) var isWatchful = false
+    /// Whether commands must be checked. False while none could be refused, which keeps the usual path fast.
+    private(set) var checksCommands = false
 
     var refusal: BacklogStatus.Refusal { areDisksShort ? .disk : isShort ? .limit : .nothing }
 
-    /// Called at the beginning of each turn. `mostInFlight`: what commands can add before the next one.
+    /// Called at the beginning of each turn. `mostInFlight`: the most bytes that commands can add before the next turn.
     @inline(__always)
     mutating func refresh(used: Int, limit: UInt64, mostInFlight: Int) {
-        guard limit > 0 else { return isWatchful = areDisksShort }
-        (self.used, self.limit) = (UInt64(used), limit)
+        guard limit > 0 else {
+            checksCommands = areDisksShort
+            return
+        }
+        self.used = UInt64(used)
+        self.limit = limit
         isShort = self.used >= part(isShort ? 875 : 900)
-        isWatchful = areDisksShort || UInt64(used + mostInFlight) >= part(875)
+        checksCommands = areDisksShort || UInt64(used + mostInFlight) >= part(875)
     }
 
-    /// `needed`: the least free space of a disk that is not nearly full.
+    /// Updates `isNearlyFull`. `needed`: a disk with fewer free bytes is nearly full.
     mutating func measure(freeBytes: UInt64?, needed: UInt64) {
         isNearlyFull = freeBytes.map { $0 < needed + (isNearlyFull ? needed / 32 : 0) } ?? false
     }

@@ -4,19 +4,21 @@ import WireFormat
 
 // What a node does as its disk, or another one's, fills up. See `Docs/Design/Room.md`.
 extension Engine {
-    /// For this many milliseconds after a bulk purge, its details are no reason for a snapshot, so that it can be undone.
+    /// For this many milliseconds after a bulk purge, no snapshot is taken just to free its details, so the purge can be undone.
     private static let undoTime: Int64 = 3_600_000
-    /// If all complete jobs in memory have results of this many bytes, they take a quarter of the reserve, by default.
+    /// A result that outgrows its job by at most this many bytes is not refused while the archive has room. If every complete job
+    /// in memory had such a result, they would take a quarter of the default reserve.
     private static let harmlessGrowth = 2048
 
-    /// With the sizes of this moment, rounded up so that it seldom changes.
+    /// The disk budget for the current sizes of state and details. They are rounded up, so that the budget seldom changes.
     package var diskBudget: DiskBudget {
-        let (schedule, step) = (snapshots.schedule, max(1, settings.disk.segmentBytes / 16))
+        let schedule = snapshots.schedule
+        let step = max(1, settings.disk.segmentBytes / 16)
         func rounded(_ bytes: UInt64) -> UInt64 { (bytes + step - 1) / step * step }
-        let stateBytes = UInt64(state.machine.accountedBytes + state.history.bytes)
+        let stateBytes = UInt64(state.machine.accountedBytes + state.recentEvents.bytes)
         let unfiled = UInt64(min(state.machine.largeDetailsBytes, details.cache.unfiledBytes))
         var budget = settings.disk
-        // The log has compressed both as their own files will.
+        // The log's size bounds both details and snapshot, since it is compressed as their files will be.
         budget.detailsBytes = rounded(min(unfiled, schedule.loggedBytes))
         let next = min(stateBytes, schedule.newestBytes + schedule.loggedBytes)
         // New jobs may take more in a snapshot than in the log, and those in the last segment free none of it.
@@ -32,18 +34,20 @@ extension Engine {
 
     // MARK: Admitting
 
-    /// Called twice a second while there are large details. A silent node doesn't count as having free space.
+    /// Decides whether the disks are too full for more large details. A silent node counts as full. Called twice a second while
+    /// there are large details.
     mutating func reviewDisksForBacklog() {
         room.backlog.measure(freeBytes: report.disk.spaceBytes, needed: diskBudget.left(by: .growth))
-        let haveSpace = !room.backlog.isNearlyFull && replica.configuration.isQuorum { condition(of: $0)?.isNearlyFull == false }
+        let haveSpace =
+            !room.backlog.isNearlyFull && replica.configuration.isQuorum { detailsReport(of: $0)?.isNearlyFull == false }
         room.backlog.areDisksShort = !haveSpace && UInt64(state.machine.largeDetailsBytes) > replica.clusterMemory ?? .max
         if let notice = room.backlogNotice(leads: leader.term > 0) { effects.append(.notice(notice)) }
     }
 
-    /// Why a command must wait for nearly full disks; nil if it needn't, and then it counts as accepted.
+    /// Why a command must wait because disks are nearly full. If it needn't, this returns nil and counts the command as accepted.
     mutating func delayForRoom(of command: Command, _ facts: CommandFacts) -> (error: JobboardError, budget: Budget)? {
-        if facts.onlyAddsWork, !room.disk.isShort,
-            !room.intake.admitsPost(of: facts.growth, limit: settings.disk.unconfirmedBytes)
+        if facts.onlyAddsWork || facts.outputBytes > 0, !room.disk.isShort,
+            !room.pacing.admitsPost(of: facts.growth + facts.outputBytes, limit: settings.disk.unconfirmedBytes)
         {
             return (
                 JobboardError(.overloaded, "a disk is nearly full, so posts are slowed down; try again shortly"), .waitingBytes
@@ -56,20 +60,20 @@ extension Engine {
         let growth = max(0, facts.jsonBytes - jobBytes)
         // A backlog may have outgrown a full node while others had room, and only a drain helps then.
         guard growth > Self.harmlessGrowth || archive.lacksRoom else { return nil }
-        // The growth is in the newest snapshot, and in the next one while that is written.
+        // The growth counts twice: it is in the newest snapshot, and in the next one while that is written.
         let bytes = UInt64(jobBytes + Int(job.referencedBytes) + facts.jsonBytes + 2 * growth)
-        if hasMajorityRoom(forResults: room.intake.recentResultBytes + bytes) {
-            room.intake.acceptedResult(of: bytes)
+        if hasMajorityRoom(forResults: room.pacing.recentResultBytes + bytes) {
+            room.pacing.acceptedResult(of: bytes)
             return nil
         }
-        room.intake.hasRefusedResults = true
+        room.pacing.hasRefusedResults = true
         let remedy = "free some space, or \(DiskHeadroom.purgeAdvice(on: claim.board))"
         let text = "too few disks have room for this result now, so its job stays; if that lasts, \(remedy)"
         return (JobboardError(.overloaded, text), .journalQueueBytes)
     }
 
-    /// The log is released only once a majority has stored the results and can write a snapshot, so the leader's disk alone
-    /// doesn't decide.
+    /// Whether a majority has room for this many bytes of results. The leader's disk alone doesn't decide, since the log is
+    /// released only once a majority has stored the results and can write a snapshot.
     private func hasMajorityRoom(forResults bytes: UInt64) -> Bool {
         let own = roomForResults
         guard state.machine.format >= .seven else { return bytes <= own }
@@ -78,16 +82,18 @@ extension Engine {
         }
     }
 
+    /// The bytes that this node's disk has for further results, beyond those that are queued for the archive.
     var roomForResults: UInt64 {
         let room = diskRoom(for: .newResults)
         let queued = UInt64(archive.queue.bytes(of: .finished) + archive.queue.unreadBytes)
         return room - min(room, queued)
     }
 
-    /// A node that is short of space passes each report on, since the leader admits results by it.
+    /// Takes a report from this node's disk. If space is short, the peers are told at once, since the leader admits results by
+    /// the room that they report.
     mutating func take(_ disk: DiskReport) {
         report.disk = disk
-        room.intake.diskReported()
+        room.pacing.diskReported()
         guard state.machine.format >= .seven, archive.lacksRoom || replica.headroom != .ample else { return }
         archive.roomForResults = roomForResults
         archive.sendReport(archiveContext, into: &effects)
@@ -95,9 +101,11 @@ extension Engine {
 
     // MARK: Freeing
 
+    /// Whether the leader should log a snapshot mark now: to free disk space, to help a follower, or because one is due.
     var wantsSnapshot: Bool {
-        let (schedule, now) = (snapshots.schedule, turn.now.monotonic)
-        if room.intake.hasRefusedResults, schedule.wouldAdmitResults(now: now) { return true }
+        let schedule = snapshots.schedule
+        let now = turn.now.monotonic
+        if room.pacing.hasRefusedResults, schedule.wouldAdmitResults(now: now) { return true }
         if replica.hasFullFollower, schedule.isDueForFullFollower(segmentBytes: settings.disk.segmentBytes) { return true }
         if replica.hasFollowerAwaitingSnapshot, schedule.wouldBeNew(now: now) { return true }
         let dead = schedule.details.endedBytes + schedule.details.purgedBytes
@@ -117,25 +125,27 @@ extension Engine {
         room.disk.isShort || room.backlog.refusal == .disk || archive.isAnyMemberShort(archiveContext)
     }
 
-    private var isMarkAsked: Bool { wantsFurtherMark || replica.peers.contains { condition(of: $0)?.wantsSnapshot == true } }
+    /// Whether this node or a peer asks for a snapshot mark to free its details files.
+    private var isMarkAsked: Bool { wantsFurtherMark || replica.peers.contains { detailsReport(of: $0)?.wantsSnapshot == true } }
 
-    /// The leader logs two marks to free the details of ended jobs. A node that has missed one still has a snapshot that names
-    /// them, and a quiet cluster would take no other.
+    /// Whether this node needs another snapshot mark to free the details of ended jobs. The leader logs two marks for that. A
+    /// node that has missed one keeps a snapshot that refers to the details, and a quiet cluster would take no other.
     var wantsFurtherMark: Bool {
         snapshots.schedule.wouldFreeOwnDetails(
             fileBytes: details.upkeep.fileBytes, isShort: replica.headroom != .ample, now: turn.now.monotonic)
             && state.machine.format >= .seven && !replica.members.isOnlyVoter
     }
 
-    /// A bulk purge may yet be undone, and its details take little of the free space.
+    /// Whether purged details stay for now: a recent bulk purge may yet be undone, and they take little of the free space.
     private var keepsPurgedDetails: Bool {
         let since = Int64(clamping: replica.stamp()) - Self.undoTime
         return snapshots.schedule.details.purgedBytes <= diskRoom(for: .ordinary) / 8
             && state.machine.bulkOperations.contains { $0.request.action == .purge && $0.startedOn.milliseconds > since }
     }
 
-    /// Called on each tick of a disk that isn't ample. Copies go first: the older snapshot, and the log that the newest has
-    /// replaced. A log that takes no more entries takes no snapshot mark either, so the node then does without one.
+    /// Frees space in this node's log. It first releases what is redundant: the older snapshot, and the log before the newest
+    /// one. An exhausted disk can't store a snapshot mark, so the node then takes a snapshot without one. Called on each tick
+    /// while the disk isn't ample.
     mutating func freeOwnLog() {
         let newest = replica.snapshot?.index ?? 0
         if newest > 0, newest == snapshots.corrupt {
@@ -152,7 +162,7 @@ extension Engine {
             let last = replica.log.summary(at: state.index),
             snapshots.schedule.beginUnmarked(jobBytes: state.machine.jobBytes, now: turn.now.monotonic)
         else { return }
-        details.keeping.passed(mark: last.index, position: state.machine.lastPosition)
+        details.own.passed(mark: last.index, position: state.machine.lastPosition)
         takeSnapshot(upTo: last)
     }
 
@@ -160,7 +170,7 @@ extension Engine {
         guard own != replica.headroom else { return }
         if own != .ample, snapshots.wasSkipped { snapshots.schedule.requestMark() }
         if own > replica.headroom { snapshots.schedule.marks.forgetFailures() }
-        // It has no peer to repair its only snapshot from.
+        // A sole voter that has released its older snapshot needs a second one again, since it has no peer to repair from.
         if own == .ample, replica.members.isOnlyVoter, snapshots.releasedThrough == replica.snapshot?.index {
             snapshots.schedule.wantMark(now: turn.now.monotonic)
         }

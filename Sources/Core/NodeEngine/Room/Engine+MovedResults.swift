@@ -4,7 +4,7 @@ import WireFormat
 
 // Moves results from memory to the archive, and puts them back into answers. See `Docs/Design/Room.md`.
 extension Engine {
-    /// Whether the result that a command brings could leave memory at once.
+    /// Whether the command's result could move to the archive as soon as it is applied.
     func mayMoveResult(of facts: CommandFacts) -> Bool {
         guard facts.onlyAddsResult, let job = facts.job, let board = facts.board,
             !state.machine.isResultAwaited(of: job, on: board)
@@ -12,7 +12,7 @@ extension Engine {
         return archive.reliablePositions(archiveContext).contains(state.machine.lastPosition + 1)
     }
 
-    /// Called once a turn while memory is crowded.
+    /// Proposes to move results to the archive, if that is due. Called once a turn while memory is crowded.
     mutating func proposeMoveWhenDue() {
         let now = turn.now.monotonic
         guard mayPropose(for: .resultMoves), leader.moves.isDue(now: now, isOverLimit: room.memory.isOverLimit),
@@ -23,17 +23,17 @@ extension Engine {
         if !jobs.isEmpty { propose([.moveResults(jobs)], for: .resultMoves) }
     }
 
-    /// To be called whenever the state has changed.
+    /// Remembers whether any result has moved. To be called whenever the state has changed.
     @inline(__always)
     mutating func noteMovedResults() {
         if state.machine.movedResultBytes > 0 { room.hasMovedResults = true }
     }
 
-    /// Has the archive searched for the results that the answers from this offset on lack. All answers pass here, so no path can
-    /// serve a job as if it had no result.
+    /// Takes the answers with moved results out of `effects`, from this offset on, and looks those results up in the archive. All
+    /// answers pass through here, so no path can serve a job as if it had no result.
     mutating func fillAnswers(from start: Int) {
         for (client, answer) in effects.takeAnswers(from: start, awaiting: { UnfilledAnswer($0) }) {
-            perform(journal.fill(answer, client, journalContext))
+            perform(archiveRequests.fill(answer, client, archiveReadContext))
         }
     }
 }

@@ -8,7 +8,7 @@ extension Engine {
     /// The size of a large result.
     private static let resultBytes: UInt64 = 1 << 20
 
-    /// Whether so much is pinned on a board that it gets no overdraft.
+    /// Whether a board has too many pinned bytes to get an overdraft.
     func hasHeavyPins(_ board: String) -> Bool {
         room.memory.overdraft > 0 && room.memory.isHeavy(state.machine.pinnedBytes(on: board))
     }
@@ -21,10 +21,10 @@ extension Engine {
         var text = "memory is full, and board \(board) can't store more results, since unfinished jobs pin its earlier ones. "
         text += "Raise memory_bytes"
         var reason = WaitReason(.pinnedResults)
-        if let holder = state.machine.greatestPinHolder(on: board) {
-            let target = "\(holder.id) \(ShellWord.option("--board", holder.board))"
+        if let pinner = state.machine.jobThatPinsMost(on: board) {
+            let target = "\(pinner.id) \(ShellWord.option("--board", pinner.board))"
             text += ", or give up the job that pins the most: jobboard cancel \(target) && jobboard purge \(target)"
-            reason.waitsFor = [holder.id]
+            reason.waitsFor = [pinner.id]
         }
         reason.text = text
         return reason

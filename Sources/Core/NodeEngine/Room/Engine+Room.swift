@@ -2,14 +2,14 @@ import BoardState
 import Consensus
 import WireFormat
 
-// Gives `Room` what it must know of the node.
+// Feeds `Room` with the node's state, and asks it whether a command fits.
 extension Engine {
-    /// Called at the beginning of each turn.
+    /// Updates `room` with the current sizes and limits. Called at the beginning of each turn.
     mutating func refreshRoom() {
         noteMovedResults()
         room.disk = replica.clusterHeadroom
-        room.intake.isWatchful = leader.term > 0 && (archive.lacksRoom || !replica.areAllDisksAmple)
-        if room.intake.isWatchful { room.intake.heard(replica.roomRounds, inFlight: leader.writes.unappliedBytes) }
+        room.pacing.checksCommands = leader.term > 0 && (archive.lacksRoom || !replica.areAllDisksAmple)
+        if room.pacing.checksCommands { room.pacing.heard(replica.roomRounds, inFlight: leader.writes.unappliedBytes) }
         room.memory.refresh(
             used: countedBytes, limit: replica.clusterMemory, pinned: state.machine.pinnedBytes,
             sharedResults: settings.limits.completedBytes, isCurrent: replica.isTermStartCommitted,
@@ -21,10 +21,11 @@ extension Engine {
 
     /// What counts against the memory limit.
     package var countedBytes: Int {
-        state.machine.accountedBytes + (settings.details.countAsMemory ? state.machine.largeDetailsBytes : 0)
+        state.machine.accountedBytes - state.machine.conversationBytes
+            + (settings.details.countAsMemory ? state.machine.largeDetailsBytes : 0)
     }
 
-    /// Why disks or memory can't take the command. If they can, its growth counts as in flight.
+    /// Why disks or memory can't take the command. If they can, this returns nil and counts the command's growth as in flight.
     @inline(__always)
     mutating func reserveRoom(for command: Command, _ facts: CommandFacts, growth: UInt64) -> JobboardError? {
         // During a leadership transfer the write waits for the next leader's decision. The rare condition is tested first,
@@ -33,7 +34,7 @@ extension Engine {
         {
             return refusal
         }
-        if room.backlog.isWatchful, let refusal = refusalOfLargeDetails(in: facts) { return refusal }
+        if room.backlog.checksCommands, let refusal = refusalOfLargeDetails(in: facts) { return refusal }
         guard room.memory.hasRoomForAnyPost(of: growth) else {
             return refusalToSpareReserve(command, growth: growth) ?? reserveScarceMemory(for: facts, growth: growth)
         }
@@ -53,7 +54,7 @@ extension Engine {
         return refusal
     }
 
-    /// Decides on a command that not every board would have room for.
+    /// Admits or refuses a command when memory is so short that the decision depends on its board.
     private mutating func reserveScarceMemory(for facts: CommandFacts, growth: UInt64) -> JobboardError? {
         let isHeavy = facts.board.map { hasHeavyPins($0) } == true
         let isSmall = facts.board.map { state.machine.isSmall(board: $0) } == true
@@ -63,7 +64,7 @@ extension Engine {
         report.refused(over: .memory)
         if !facts.onlyAddsWork { room.memory.refusesWork = true }
         if isHeavy { refusal.message += "; this board's pinned results take much of it, see 'jobboard explain'" }
-        if countedBytes > state.machine.accountedBytes {
+        if settings.details.countAsMemory, state.machine.largeDetailsBytes > 0 {
             refusal.message += "; large details count too, unless the cluster file sets backlog_bytes"
         }
         return refusal

@@ -21,7 +21,7 @@ struct MemoryHeadroom: Sendable {
     private(set) var used: UInt64 = 0
     /// The bytes that commands in flight can add to the state.
     private(set) var inFlight: UInt64 = 0
-    /// Posts are refused. This ends slightly below the limit at which it begins, so that it does not change with each job.
+    /// Posts are refused. This begins at 90% of the limit and ends at 87.5%, so that it doesn't change with each job.
     private(set) var isShort = false
     /// A command of a worker was refused, and the reserve has not recovered since.
     var refusesWork = false
@@ -29,15 +29,15 @@ struct MemoryHeadroom: Sendable {
     private(set) var overdraft: UInt64 = 0
     /// The size of all pinned jobs.
     private var pinned: UInt64 = 0
-    /// What is left of the reserve to the boards with heavy pins. The overdraft of others must not take it from them.
+    /// The bytes of the reserve that boards with heavy pins may still use. Other boards' overdraft must not take them.
     private var reserveForPins: UInt64 = 0
-    /// What trashing has added to the state.
+    /// The bytes that trashing has added to the state.
     private var trashGrowth: UInt64 = 0
 
     /// Called at the beginning of each turn.
     /// - Parameters:
-    ///   - sharedResults: the most bytes of complete jobs that boards share. Each byte that other boards keep there pushes one
-    ///     into the pins, and frees nothing.
+    ///   - sharedResults: the most bytes of complete jobs that boards share. Each byte that other boards keep there turns one
+    ///     more byte into a pinned one, and frees nothing.
     ///   - isCurrent: false while a new leader may lack entries, and so can't tell whether memory is short.
     ///   - trashed: the number of jobs in the trash.
     mutating func refresh(
@@ -45,9 +45,16 @@ struct MemoryHeadroom: Sendable {
     ) {
         trashGrowth = UInt64(trashed * StateCost.trashing)
         let released = self.pinned - min(self.pinned, UInt64(pinned))
-        (self.used, self.pinned) = (UInt64(used), UInt64(pinned))
+        self.used = UInt64(used)
+        self.pinned = UInt64(pinned)
         self.limit = limit
-        guard let limit else { return (isShort, refusesWork, overdraft, reserveForPins) = (false, false, 0, 0) }
+        guard let limit else {
+            isShort = false
+            refusesWork = false
+            overdraft = 0
+            reserveForPins = 0
+            return
+        }
         if refusesWork { refusesWork = totalOfWork(overdrawing: false) >= Self.part(limit, 950) }
         isShort = total >= (isShort ? Self.part(limit, 875) : Self.part(limit, 900))
         overdraft = isHeavy(pinned) ? min(self.pinned, limit / 5 + UInt64(sharedResults)) : 0
@@ -99,7 +106,8 @@ struct MemoryHeadroom: Sendable {
 
     var isOverLimit: Bool { limit.map { total > $0 } ?? false }
 
-    /// What should be freed of a state of this size. A quiet board's few results may outlast the archive, so they move last.
+    /// Which results should move out of a state of this size; nil if none should. Boards with few results are spared longest,
+    /// since their results may outlast the archive.
     func resultsToMove(used: Int, leastOfResult: Int) -> ResultSearch.Wanted? {
         guard let limit, case let total = UInt64(used) + inFlight, total >= Self.part(limit, 875) else { return nil }
         return ResultSearch.Wanted(
@@ -107,7 +115,7 @@ struct MemoryHeadroom: Sendable {
             leastOfBoard: total < Self.part(limit, 940) ? Int(clamping: limit / 100) : 0)
     }
 
-    /// Whether a command of the leader itself may add `growth` bytes. It does not count as in flight.
+    /// Whether one of the leader's own commands may add `growth` bytes. The growth is not counted as in flight.
     func hasRoom(for growth: UInt64, hasHeavyPins: Bool) -> Bool {
         growth == 0 || limit.map { total(overdrawing: !hasHeavyPins) + growth <= $0 } ?? true
     }
@@ -119,45 +127,45 @@ struct MemoryHeadroom: Sendable {
         return totalOfWork(overdrawing: bytes <= reserveForPins) + bytes > limit
     }
 
-    /// Like `hasRoom`, for jobs that the leader posts, which must leave room to work others off.
+    /// Whether a post may add `growth` bytes. Unlike `hasRoom`, this leaves the reserve for working jobs off.
     func hasRoomForPost(of growth: UInt64, isOfSmallBoard: Bool, hasHeavyPins: Bool) -> Bool {
         guard let limit, growth > 0 else { return true }
         if isOfSmallBoard { return totalOfWork(overdrawing: !hasHeavyPins) + growth <= Self.part(limit, 950) }
         return !refusesPosts(hasHeavyPins: hasHeavyPins) && total(overdrawing: !hasHeavyPins) + growth <= Self.part(limit, 900)
     }
 
-    /// Whether every board has room for such a post, so that none needs to be looked at.
+    /// Whether a post of this size fits on every board, so that its board needn't be checked.
     func hasRoomForAnyPost(of growth: UInt64) -> Bool { hasRoomForPost(of: growth, isOfSmallBoard: false, hasHeavyPins: true) }
 
-    /// `isShort`, for a board that is not small.
+    /// Whether posts are refused on a board that is not small. Without heavy pins, the board may use the overdraft.
     func refusesPosts(hasHeavyPins: Bool) -> Bool {
         guard isShort, !hasHeavyPins, overdraft > 0, let limit else { return isShort }
         return total(overdrawing: true) >= Self.part(limit, 875)
     }
 
-    /// The limit, if this growth would take the state beyond a part of it.
+    /// Returns the limit if this growth would take the state beyond that many thousandths of it; otherwise nil.
     func limit(ifExceeding thousandths: UInt64, by growth: UInt64, hasHeavyPins: Bool) -> UInt64? {
         limit.flatMap { totalOfWork(overdrawing: !hasHeavyPins) + growth > Self.part($0, thousandths) ? $0 : nil }
     }
 
-    /// False as long as `minRank` is certainly 0.
+    /// Whether enough memory is used that workflows may need throttling. While this is false, `minRank` is 0.
     var isTight: Bool { limit.map { used >= $0 / 100 * 45 } ?? false }
 
     /// Whether workflows of this size are enough to be blamed for a shortage.
     func areHeavy(workflows bytes: Int) -> Bool { limit.map { UInt64(bytes) >= max(1, $0 / 100) } ?? false }
 
-    /// Whether posts would be refused if workflows of this size grew to three times it.
+    /// Whether posts would be refused if workflows of this size tripled.
     func mayBeFilled(byWorkflowsOf bytes: Int) -> Bool {
         guard let limit, isTight, areHeavy(workflows: bytes) else { return false }
         return used + 2 * UInt64(bytes) >= Self.part(limit, 900)
     }
 
-    /// Whether `minRank` watches how much workflows grow.
+    /// Whether memory is so full that `minRank` must take the growth of workflows into account.
     var isNearlyFull: Bool { limit.map { used - min(used, overdraft) >= Self.part($0, 920) } ?? false }
 
-    /// The least rank of the jobs that claims get on a board whose begun workflows have this size.
+    /// The lowest rank of job that claims may get on a board whose started workflows take this many bytes.
     /// - Parameters:
-    ///   - growth: how much they have grown since the memory is nearly full.
+    ///   - growth: how much those workflows have grown since memory became nearly full.
     ///   - awaited: how many children are ready, and how many are claimed.
     func minRank(besideWorkflowsOf bytes: Int, growth: Int, awaited: AwaitedJobs) -> UInt8 {
         guard let limit, areHeavy(workflows: bytes) else { return 0 }
@@ -172,10 +180,10 @@ struct MemoryHeadroom: Sendable {
         return awaited.claimed > 0 && awaited.ready >= 16 && used + UInt64(bytes) >= Self.part(limit, 950) ? 1 : 0
     }
 
-    /// Counts the growth of a command that is accepted whatever the limit.
+    /// Counts a command's growth as in flight, without checking the limit.
     mutating func reserve(_ growth: UInt64) { inFlight += growth }
 
-    /// A command that can add `growth` bytes was applied, or will not be.
+    /// Stops counting a command's growth as in flight, since the command was applied or dropped.
     mutating func settled(_ growth: UInt64) {
         invariant(growth <= inFlight, "more memory is settled than was in flight")
         inFlight -= growth
@@ -187,7 +195,7 @@ struct MemoryHeadroom: Sendable {
 
     private func total(overdrawing: Bool) -> UInt64 { overdrawing ? total - min(total, overdraft) : total }
 
-    /// The same for those that may use the reserve.
+    /// The total for commands that may use the reserve. What trashing has added doesn't count against them.
     private func totalOfWork(overdrawing: Bool) -> UInt64 {
         let total = total(overdrawing: overdrawing)
         return total - min(total, trashGrowth)

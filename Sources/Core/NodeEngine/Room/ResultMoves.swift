@@ -2,26 +2,26 @@ import BoardState
 
 /// Decides which results leave a memory that is nearly full. Only a leader uses it.
 struct ResultMoves: Sendable {
-    /// Milliseconds until the next look after one that has taken all there was, and until the search may start over.
+    /// In milliseconds: the pause after a search has run out of results to move, and the least time between its restarts.
     private static let pauses: (look: UInt64, restart: UInt64) = (20, 10_000)
 
     private var search = ResultSearch()
     private var exhaustedAt: UInt64?
     private var nextRestart: UInt64 = 0
 
-    /// A burst that has taken the state beyond the limit can't wait for the pause.
+    /// Whether to search again. Beyond the memory limit, the pause is cut short.
     func isDue(now: UInt64, isOverLimit: Bool) -> Bool {
         exhaustedAt.map { now >= $0 + (isOverLimit ? 1 : Self.pauses.look) } ?? true
     }
 
-    /// `archived`: the positions whose jobs the archive has.
+    /// The next jobs whose results should move. `archived`: the positions whose jobs the archive has.
     mutating func next(
         _ wanted: ResultSearch.Wanted, in machine: BoardMachine, archived: RangeSet<UInt64>, now: UInt64
     ) -> [JobLink] {
         let found = archived.isEmpty ? nil : search.next(wanted, in: machine, archived: archived)
         if found?.isExhausted ?? true {
             exhaustedAt = now
-            // Results that it has passed over may no longer be needed.
+            // The search starts over, since results that it has skipped may be free to move by now.
             if now >= nextRestart { restart(now: now) }
         }
         return found?.jobs ?? []

@@ -4,12 +4,12 @@ import WireFormat
 
 /// Decides what the cluster's disks and the nodes' memory admit. See `Docs/Design/Room.md`.
 struct Room: Sendable {
-    /// Asked of the replica once a turn.
+    /// The cluster's disk headroom, copied from the replica once a turn.
     var disk = DiskHeadroom.ample
-    var intake = DiskIntake()
+    var pacing = DiskPacing()
     var memory = MemoryHeadroom()
     var backlog = BacklogHeadroom()
-    /// This process has seen a job whose result has moved. An answer that waits may have one long after the job has gone.
+    /// This process has seen a moved result. Never reset, since a waiting answer may contain one long after its job is gone.
     var hasMovedResults = false
     private var reportedReadOnly = false
     private var reportedMemoryIsShort = false
@@ -31,7 +31,7 @@ struct Room: Sendable {
 
     // MARK: Telling operators
 
-    /// When the leader begins to refuse posts for want of disk space, or accepts them again.
+    /// A notice if the leader has begun to refuse posts for lack of disk space, or accepts them again.
     mutating func readOnlyNotice(leads: Bool) -> Notice? {
         let isReadOnly = leads && disk.isShort
         guard isReadOnly != reportedReadOnly else { return nil }
@@ -39,13 +39,13 @@ struct Room: Sendable {
         return .readOnly(isReadOnly, cluster: disk)
     }
 
-    /// The same for large details.
+    /// A notice if the leader has begun or ceased to refuse large details, or its reason has changed.
     mutating func backlogNotice(leads: Bool) -> Notice? {
         let refusal = leads ? backlog.refusal : .nothing
         return exchange(&reportedBacklogRefusal, with: refusal) == refusal ? nil : .details(.refusal(refusal))
     }
 
-    /// The same for memory.
+    /// A notice if memory has become short, or has recovered.
     mutating func memoryNotice() -> Notice? {
         guard memory.isShort != reportedMemoryIsShort else { return nil }
         reportedMemoryIsShort = memory.isShort

@@ -5,7 +5,8 @@ extension CronExpression {
     static func warning(about text: String) -> String? {
         let parts = text.split(whereSeparator: \.isWhitespace)
         guard parts.count >= 5 else { return nil }
-        let (day, weekday) = (parts[parts.count - 3], parts[parts.count - 1])
+        let day = parts[parts.count - 3]
+        let weekday = parts[parts.count - 1]
         if day == "?" {
             // Quartz has no day 0, so an expression with one is not from there.
             let starts = weekday.split(separator: ",").map { $0.prefix { $0 != "/" } }

@@ -63,7 +63,8 @@ extension CronExpression {
         months = sets[4]
         weekdays = sets[5] | sets[5] >> 7
         let isStar = parts.suffix(5).map { $0.first == "*" || $0 == "?" }
-        (isFixedTime, takesEitherDay) = (!isStar[0] && !isStar[1], !isStar[2] && !isStar[4])
+        isFixedTime = !isStar[0] && !isStar[1]
+        takesEitherDay = !isStar[2] && !isStar[4]
         guard firstLocal(from: 0) != nil else {
             throw failure(parts[parts.count - 3], "day of month: no such day in these months")
         }
@@ -73,7 +74,9 @@ extension CronExpression {
     private static func values(of item: Substring, in field: Field) throws(JobboardError) -> UInt64 {
         if field.name == dayOfMonth.name, item.lowercased() == "l" { return 1 }
         let halves = item.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-        var (first, last, step) = (field.range.lowerBound, field.range.upperBound, 1)
+        var first = field.range.lowerBound
+        var last = field.range.upperBound
+        var step = 1
         if halves.count == 2 {
             guard let number = number(halves[1]), (1...field.range.count).contains(number) else {
                 throw JobboardError(

@@ -4,7 +4,12 @@ import WireFormat
 /// A parsed cron expression, with the rules of Debian's cron. All times are in seconds since 1970.
 struct CronExpression: Sendable {
     /// One bit for each value. Day 0 of the month stands for its last day, and weekday 0 is Sunday.
-    var (seconds, minutes, hours, days, months, weekdays): (UInt64, UInt64, UInt64, UInt64, UInt64, UInt64) = (1, 0, 0, 0, 0, 0)
+    var seconds: UInt64 = 1
+    var minutes: UInt64 = 0
+    var hours: UInt64 = 0
+    var days: UInt64 = 0
+    var months: UInt64 = 0
+    var weekdays: UInt64 = 0
     /// Neither day field starts with `*`, so a day that matches either counts.
     var takesEitherDay = false
     /// Neither the minute nor the hour starts with `*`, so a change of the clock neither drops nor repeats a run.
@@ -34,14 +39,16 @@ struct CronExpression: Sendable {
         return nil
     }
 
-    /// The same on a clock that is never changed.
+    /// The first matching time from `start` on, on a clock without daylight saving.
     func firstLocal(from start: Int64) -> Int64? {
-        var (number, second) = (start.floorDivided(by: Self.day), start - start.floorDivided(by: Self.day) * Self.day)
+        var number = start.floorDivided(by: Self.day)
+        var second = start - start.floorDivided(by: Self.day) * Self.day
         while number * Self.day < start + Self.horizon {
             let (year, month, day) = JobTimestamp.civil(days: number)
             let length = RFC3339.daysOf(month, year)
             guard months.has(UInt64(month)) else {
-                (number, second) = (number + length - day + 1, 0)
+                number = number + length - day + 1
+                second = 0
                 continue
             }
             let isDay = days.has(UInt64(day)) || days.has(0) && day == length
@@ -49,19 +56,22 @@ struct CronExpression: Sendable {
             if takesEitherDay ? isDay || isWeekday : isDay && isWeekday, let found = firstOfDay(from: second) {
                 return number * Self.day + found
             }
-            (number, second) = (number + 1, 0)
+            number = number + 1
+            second = 0
         }
         return nil
     }
 
     /// The number of times in a range, counted a day at a time.
     func count(in range: Range<Int64>, in zone: TimeZoneRules) -> Int64 {
-        var (start, count) = (range.lowerBound, 0 as Int64)
+        var start = range.lowerBound
+        var count = 0 as Int64
         while let time = first(from: start, in: zone), time < range.upperBound {
             let period = zone.period(at: time)
             guard time != period.start else {
                 // It may stand for a time that the clock has skipped, and so match no field.
-                (start, count) = (time + 1, count + 1)
+                start = time + 1
+                count = count + 1
                 continue
             }
             let midnight = (time + period.offset).floorDivided(by: Self.day) * Self.day - period.offset
@@ -72,7 +82,8 @@ struct CronExpression: Sendable {
     }
 
     private func countOfDay(before end: Int64) -> Int64 {
-        var (count, matches) = (0, true)
+        var count = 0
+        var matches = true
         for (bits, value) in [(hours, end / 3600), (minutes, end / 60 % 60), (seconds, end % 60)] {
             let earlier: UInt64 = matches ? bits & ~(UInt64.max << value) : 0
             count = count * bits.nonzeroBitCount + earlier.nonzeroBitCount

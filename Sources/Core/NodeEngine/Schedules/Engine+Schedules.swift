@@ -21,15 +21,23 @@ extension Engine {
                 planner: SchedulePlanner(timeZoneFile: settings.timeZoneFile), since: turn.now.monotonic)
         }
         let steps = dueSteps(at: now)
-        guard !steps.isEmpty else { return leader.schedules.pausedUntil = turn.now.monotonic + 100 }
+        guard !steps.isEmpty else {
+            leader.schedules.pausedUntil = turn.now.monotonic + 100
+            return
+        }
         propose(steps.map { .stepSchedule($0) }, for: .schedules)
     }
 
     private mutating func dueSteps(at now: JobTimestamp) -> [ScheduleStep] {
-        var (planner, stuck, notices) = (planner, leader.schedules.stuck, [Notice]())
-        var (steps, work, growth) = ([ScheduleStep](), 0, 0)
+        var planner = planner
+        var stuck = leader.schedules.stuck
+        var notices = [Notice]()
+        var steps = [ScheduleStep]()
+        var work = 0
+        var growth = 0
         state.machine.forEachSchedule(dueBy: now) { board, status in
-            let (isSmall, isHeavy) = (state.machine.isSmall(board: board), hasHeavyPins(board))
+            let isSmall = state.machine.isSmall(board: board)
+            let isHeavy = hasHeavyPins(board)
             guard !stuck.contains(status.revision), isSmall || !room.memory.refusesPosts(hasHeavyPins: isHeavy) else {
                 return true
             }
@@ -49,7 +57,8 @@ extension Engine {
             }
             return work < ScheduleSteps.perEntry
         }
-        (leader.schedules.planner, leader.schedules.stuck) = (planner, stuck)
+        leader.schedules.planner = planner
+        leader.schedules.stuck = stuck
         effects += notices.prefix(10).map { .notice($0) }
         return steps
     }

@@ -43,11 +43,18 @@ package struct SchedulePlanner: Sendable {
 
         /// The earliest of the last `number` times before `end`. Precondition: it is not before `start`.
         func first(ofLast number: Int, from start: JobTimestamp, to end: JobTimestamp) -> JobTimestamp {
-            var (low, high, missing) = (start, end, number)
+            var low = start
+            var high = end
+            var missing = number
             while high.milliseconds - low.milliseconds > 1 {
                 let middle = low.adding(milliseconds: (high.milliseconds - low.milliseconds) / 2)
                 let found = count(from: middle, to: high)
-                if found >= missing { low = middle } else { (high, missing) = (middle, missing - found) }
+                if found >= missing {
+                    low = middle
+                } else {
+                    high = middle
+                    missing = missing - found
+                }
             }
             return low
         }
@@ -164,7 +171,8 @@ package struct SchedulePlanner: Sendable {
         var status = status
         do {
             let calendar = try calendar(status.schedule.timing)
-            (status.due, status.isPlanned) = (calendar.next(of: status), true)
+            status.due = calendar.next(of: status)
+            status.isPlanned = true
         } catch {
             status.problem = error.message
         }

@@ -45,7 +45,8 @@ struct TimeZoneRules: Sendable {
         guard let start = block(at: 0, timeBytes: 4)?.length, let (counts, length) = block(at: start, timeBytes: 8),
             counts[2] == 0
         else { return nil }
-        let (times, count) = (start + header, counts[3])
+        let times = start + header
+        let count = counts[3]
         let types = [0] + file[times + 8 * count..<times + 9 * count].map(Int.init)
         guard types.allSatisfy({ $0 < counts[4] }) else { return nil }
         changes = (0..<count).map { number(at: times + 8 * $0, bytes: 8) }
@@ -58,7 +59,8 @@ struct TimeZoneRules: Sendable {
     }
 
     func period(at time: Int64) -> Period {
-        var (low, high) = (0, changes.count)
+        var low = 0
+        var high = changes.count
         while low < high {
             let middle = (low + high) / 2
             if changes[middle] <= time { low = middle + 1 } else { high = middle }

@@ -32,13 +32,14 @@ extension Engine {
             jobs: state.machine.jobs(ofSessionIn: slot))
     }
 
-    /// Proposes the end of sessions that were silent for too long.
+    /// Proposes the end of sessions that were silent for too long, or whose principal can no longer log in.
     mutating func expireSilentSessions() {
         guard mayPropose else { return leader.heartbeats.interrupt() }
         leader.heartbeats.tick(at: turn.now.monotonic, in: state.machine)
         guard mayPropose(for: .sessionExpiry) else { return }
         let silent = leader.heartbeats.silentSessions(
-            at: turn.now.monotonic, in: state.machine, slots: settings.watchedSessions, claims: settings.claimedJobs)
+            at: turn.now.monotonic, in: state.machine, slots: settings.watchedSessions, claims: settings.claimedJobs,
+            principals: connections.principals)
         if !silent.isEmpty { propose(silent.map { .expireSession($0) }, for: .sessionExpiry) }
     }
 

@@ -28,7 +28,10 @@ struct Heartbeats: Sendable {
     /// To be called with each tick of a leader that can hear its clients.
     mutating func tick(at now: UInt64, in machine: borrowing BoardMachine) {
         defer { lastTick = now }
-        guard let lastTick else { return countsFrom = now }
+        guard let lastTick else {
+            countsFrom = now
+            return
+        }
         // No time to live is shorter than a second.
         guard now - lastTick > 250, let shortest = machine.shortestOwningTTL, now - lastTick > UInt64(shortest) / 4 else {
             return
@@ -54,7 +57,11 @@ struct Heartbeats: Sendable {
 
     /// The sessions that were silent for their time to live. Looks at no more than `slots` of them, and those that it returns own
     /// about `claims` claims at most; later calls return the others.
-    mutating func silentSessions(at now: UInt64, in machine: borrowing BoardMachine, slots: Int, claims: Int) -> [UInt64] {
+    ///
+    /// A session whose principal is not among `principals` can't send another heartbeat, so its time is up at once.
+    mutating func silentSessions(
+        at now: UInt64, in machine: borrowing BoardMachine, slots: Int, claims: Int, principals: Set<UInt64>? = nil
+    ) -> [UInt64] {
         guard machine.owningSessionCount > 0 else { return [] }
         var silent: [UInt64] = []
         var owned = 0
@@ -67,7 +74,8 @@ struct Heartbeats: Sendable {
                 continue
             }
             let since = max(records[next].heard, countsFrom)
-            guard !records[next].isExpiring, now >= since + UInt64(session.ttlMilliseconds) else { continue }
+            let isRevoked = session.principal != 0 && principals?.contains(session.principal) == false
+            guard !records[next].isExpiring, isRevoked || now >= since + UInt64(session.ttlMilliseconds) else { continue }
             records[next].isExpiring = true
             silent.append(session.number)
             owned += session.claims

@@ -57,16 +57,21 @@ extension ByteReader {
     mutating func savedFlow() throws(WireError) -> SavedFlow {
         switch try tag("part of groups or schedules") as SavedFlowTag {
         case .group:
-            let (board, name, serial, turns) = (try varint32(), try string(), try varint(), try passes())
+            let board = try varint32()
+            let name = try string()
+            let serial = try varint()
+            let turns = try passes()
             var pace = GroupPace()
             for index in 0..<GroupPace.maxRates { pace.paidAt[index] = try signedVarint() }
             let flags = try flags(known: 0b11)
-            (pace.isBlocked, pace.due) = (flags.has(0), try flags.has(1) ? signedVarint() : nil)
+            pace.isBlocked = flags.has(0)
+            pace.due = try flags.has(1) ? signedVarint() : nil
             return .group(board: board, name: name, serial: serial, passes: turns, pace)
         case .clock:
             let board = try varint32()
             var clock = GroupClock()
-            (clock.now, clock.ungrouped) = (try passes(), try passes())
+            clock.now = try passes()
+            clock.ungrouped = try passes()
             return .clock(board: board, clock)
         case .schedule: return .schedule(board: try varint32(), try scheduleStatus())
         case .work:
@@ -76,7 +81,9 @@ extension ByteReader {
         case .boardWork:
             let board = try varint32()
             var work = try work()
-            (work.end, work.name, work.revives) = (try varint(), try string(), try bool())
+            work.end = try varint()
+            work.name = try string()
+            work.revives = try bool()
             return .work(board: board, work)
         case .result: return .result(try savedResult())
         }

@@ -14,6 +14,7 @@ private enum SavedResultTag: UInt8 {
     case ledger = 10
     case unlistedPurges = 11
     case listedPurge = 12
+    case output = 13
 }
 
 extension ByteWriter {
@@ -69,6 +70,10 @@ extension ByteWriter {
             string(purge.board)
             jobID(purge.job)
             for number in [purge.before, purge.position] { varint(number) }
+        case .output(let counters):
+            u8(SavedResultTag.output.rawValue)
+            for number in [counters.last, counters.droppedThrough] { varint(number) }
+            timestamp(counters.droppedJobsEndedBy)
         }
     }
 }
@@ -77,26 +82,35 @@ extension ByteReader {
     mutating func savedResult() throws(WireError) -> SavedResult {
         switch try tag("part of batches or deletions") as SavedResultTag {
         case .batch:
-            let (board, group, flags) = (try varint32(), try string(), try flags(known: 0b111))
+            let board = try varint32()
+            let group = try string()
+            let flags = try flags(known: 0b111)
             var batch = BoardState.Batch(series: try varint())
-            (batch.after, batch.posted) = (try varint(), try varint())
-            (batch.lastPurged, batch.lastPurgedFailure) = (try varint(), try varint())
-            (batch.isClosed, batch.isUncertain) = (flags.has(0), flags.has(1))
+            batch.after = try varint()
+            batch.posted = try varint()
+            batch.lastPurged = try varint()
+            batch.lastPurgedFailure = try varint()
+            batch.isClosed = flags.has(0)
+            batch.isUncertain = flags.has(1)
             if flags.has(2) { batch.idleSince = try signedVarint() }
             return .batch(board: board, group: group, batch)
         case .losses:
             let board = try varint32()
             var losses = BatchLosses()
-            (losses.open, losses.any) = (try signedVarint(), try signedVarint())
+            losses.open = try signedVarint()
+            losses.any = try signedVarint()
             return .losses(board: board, losses)
         case .formerRule:
-            let (board, group, rules) = (try varint32(), try string(), try groupRules())
+            let board = try varint32()
+            let group = try string()
+            let rules = try groupRules()
             guard rules.count <= 1 else { throw WireError("a group with two policies") }
             return .formerRule(board: board, group: group, rules.first)
         case .positions: return .positions(ofOldFormats: try varint(), storedAfter: try varint(), floor: try signedVarint())
         case .deletions: return .deletions(board: try string(), floor: try signedVarint())
         case .tombstone:
-            let (board, flags) = (try string(), try flags(known: 0b11))
+            let board = try string()
+            let flags = try flags(known: 0b11)
             let stone = Tombstone(
                 job: try jobID(), position: try varint(), part: try flags.has(0) ? part() : nil,
                 completedOn: try flags.has(1) ? signedVarint() : nil)
@@ -108,6 +122,12 @@ extension ByteReader {
         case .unlistedPurges: return .unlistedPurges(board: try string(), try positions())
         case .listedPurge:
             return .listedPurge(.init(board: try string(), job: try jobID(), before: try varint(), position: try varint()))
+        case .output:
+            var counters = OutputCounters()
+            counters.last = try varint()
+            counters.droppedThrough = try varint()
+            counters.droppedJobsEndedBy = try timestamp()
+            return .output(counters)
         }
     }
 }

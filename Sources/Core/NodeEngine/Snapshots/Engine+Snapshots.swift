@@ -19,7 +19,7 @@ extension Engine {
         else { return }
         snapshots.schedule.markProposed(at: replica.log.lastIndex + 1, now: turn.now.monotonic)
         snapshots.repair.replaceUnrecoverable()
-        room.intake.hasRefusedResults = false
+        room.pacing.hasRefusedResults = false
         drive(.propose(kind: .snapshotMark, payload: [], commandCount: 0))
     }
 
@@ -37,7 +37,7 @@ extension Engine {
 
     /// An entry was applied.
     mutating func countForSnapshots(_ entry: Entry, _ events: [JobEvent]) {
-        if entry.kind == .snapshotMark { details.keeping.passed(mark: entry.index, position: state.machine.lastPosition) }
+        if entry.kind == .snapshotMark { details.own.passed(mark: entry.index, position: state.machine.lastPosition) }
         if entry.kind == .snapshotMark, mayReplaceSnapshot {
             snapshots.awaitingDetails = nil
             snapshots.schedule.ended()
@@ -52,14 +52,14 @@ extension Engine {
         if !details.cache.unneeded.isEmpty, isDiskShortForDetails {
             effects.append(.details(.drop(keys: details.cache.unneeded)))
         }
-        let effect = EngineEffect.takeSnapshot(state.history.hasJournal ? state.forSaving : state, upTo: last)
-        guard state.machine.largeDetailsBytes > 0 else { return holdForArchive(effect) }
+        let effect = EngineEffect.takeSnapshot(state.recentEvents.hasJournal ? state.forSaving : state, upTo: last)
+        guard state.machine.largeDetailsBytes > 0 else { return awaitArchive(effect) }
         // It only refers to them, and the log that has them will be released.
         store(details.cache.flush())
         snapshots.awaitingDetails = (effect, last.index, details.upkeep.sync(into: &effects))
     }
 
-    mutating func stopAwaitingDetails() { if let effect = snapshots.awaitingDetails.take()?.effect { holdForArchive(effect) } }
+    mutating func stopAwaitingDetails() { if let effect = snapshots.awaitingDetails.take()?.effect { awaitArchive(effect) } }
 
     mutating func releaseSnapshotsAwaitingDetails() {
         if let sync = snapshots.awaitingDetails?.sync, details.upkeep.hasEnded(sync: sync) { stopAwaitingDetails() }
@@ -71,22 +71,22 @@ extension Engine {
     }
 
     /// No replay reaches behind a snapshot, so the effect that makes one waits until the pages before it are safe.
-    private mutating func holdForArchive(_ effect: EngineEffect) {
-        guard state.history.hasJournal else { return effects.append(effect) }
+    private mutating func awaitArchive(_ effect: EngineEffect) {
+        guard state.recentEvents.hasJournal else { return effects.append(effect) }
         storeFinished(atLeast: 0)
-        snapshots.held.append((effect, archive.prepareSnapshot(now: turn.now.monotonic, into: &effects)))
+        snapshots.awaitingArchive.append((effect, archive.prepareSnapshot(now: turn.now.monotonic, into: &effects)))
     }
 
-    mutating func releaseHeldSnapshots() {
+    mutating func releaseSnapshotsAwaitingArchive() {
         let context = archiveContext
-        for (effect, ticket) in exchange(&snapshots.held, with: []) {
+        for (effect, ticket) in exchange(&snapshots.awaitingArchive, with: []) {
             var own: LogIndex?
             if case .takeSnapshot(_, let last) = effect { own = last.index }
             let verdict = archive.verdict(on: ticket, isOwn: own != nil, context)
             if let own, verdict == .skip, !snapshots.wasSkipped { effects.append(.notice(.snapshotSkipped(index: own))) }
             if own != nil, verdict != .wait { snapshots.wasSkipped = verdict == .skip }
             switch verdict {
-            case .wait: snapshots.held.append((effect, ticket))
+            case .wait: snapshots.awaitingArchive.append((effect, ticket))
             case .skip: snapshots.schedule.ended()
             case .proceed: effects.append(effect)
             }
@@ -94,8 +94,8 @@ extension Engine {
     }
 
     /// A snapshot that waits to be finished belongs to a fetch that has ended.
-    private mutating func dropHeldFetch() {
-        snapshots.held.removeAll { if case .finishSnapshot = $0.effect { true } else { false } }
+    private mutating func dropFetchAwaitingArchive() {
+        snapshots.awaitingArchive.removeAll { if case .finishSnapshot = $0.effect { true } else { false } }
     }
 
     /// This node's own snapshot is durable; nil if it could not be written.
@@ -109,7 +109,7 @@ extension Engine {
             effects.append(.transfer(to: peer, .tookSnapshot(taken)))
         }
         // A full peer may be waiting to hear that the details are in files.
-        if details.isInUse { reportCondition() }
+        if details.isInUse { sendDetailsReport() }
     }
 
     /// This node has written a snapshot from which no state can be read, so a rule for snapshots is wrong, here and most likely
@@ -182,13 +182,13 @@ extension Engine {
             switch action {
             case .ask(let peer, let question): effects.append(.transfer(to: peer, question))
             case .open(let table):
-                dropHeldFetch()
+                dropFetchAwaitingArchive()
                 effects.append(.openSnapshot(fetch.snapshot, table: table))
             case .store(let number, let bytes): effects.append(.storeChunk(fetch.snapshot, number: number, bytes))
             case .finish:
                 let readsState = !snapshots.repair.isRepairing(fetch.snapshot)
                 let finish = EngineEffect.finishSnapshot(fetch.snapshot, readingState: readsState)
-                if readsState { holdForArchive(finish) } else { effects.append(finish) }
+                if readsState { awaitArchive(finish) } else { effects.append(finish) }
             case .giveUp: giveUpFetch(of: fetch.snapshot, noPeerHasIt: true)
             }
         }
@@ -213,7 +213,8 @@ extension Engine {
         }
         // The log that it replaces may have the only other copy of some details.
         snapshots.incoming = (snapshot, fetched, storedBytes, details.repair.foundCount)
-        (details.isInUse, details.keeping.choice) = (true, nil)
+        details.isInUse = true
+        details.own.choice = nil
         details.repair.restart()
     }
 
@@ -229,7 +230,10 @@ extension Engine {
         snapshots.fetchedState = fetched
         if fetched.machine.format > .one { effects.append(.raiseFolder(to: fetched.machine.format)) }
         drive(.snapshotFetched(snapshot, fetched.configuration))
-        guard snapshots.fetchedState == nil else { return snapshots.fetchedState = nil }
+        guard snapshots.fetchedState == nil else {
+            snapshots.fetchedState = nil
+            return
+        }
         keep(snapshot, storedBytes: storedBytes)
     }
 
@@ -241,8 +245,10 @@ extension Engine {
                 .halt("the snapshot up to entry \(snapshot.index) holds the state at \(snapshots.fetchedState?.index ?? 0)"))
         }
         invariant(!leader.writes.hasProposed, "a leader holds all that is committed")
-        let next = state.history.nextPosition
-        let (history, format, configuration) = (state.history, state.machine.format, state.configuration)
+        let next = state.recentEvents.nextPosition
+        let recentEvents = state.recentEvents
+        let format = state.machine.format
+        let configuration = state.configuration
         let storesFinished = state.machine.finished != nil
         storeFinished(atLeast: 1)
         state = fetched
@@ -251,8 +257,8 @@ extension Engine {
         details.installed = snapshot.index
         snapshots.hasFetchFailed = false
         noteMovedResults()
-        state.continueRecording(of: history, storesFinished: storesFinished)
-        archive.installedSnapshot(before: state.history.nextPosition)
+        state.continueRecording(of: recentEvents, storesFinished: storesFinished)
+        archive.installedSnapshot(before: state.recentEvents.nextPosition)
         snapshots.fetchedState = nil
         let growth = DetailsGrowth(liveBytes: state.machine.largeDetailsBytes, hasFiles: details.isInUse)
         snapshots.schedule.installed(jobBytes: state.machine.jobBytes, details: growth)
@@ -282,7 +288,7 @@ extension Engine {
         case .contents, .chunk, .noSnapshot:
             advanceFetch { [now = turn.now] in $0.received(transfer, now: now.monotonic, &$1) }
         case .tookSnapshot(let snapshot):
-            details.keeping.tookSnapshot(snapshot.index, at: peer)
+            details.own.tookSnapshot(snapshot.index, at: peer)
             snapshots.comparison.add(snapshot, of: peer, members: replica.peers.count + 1)
             compareSnapshots()
         case .block(_, _, let bytes): if repair.isWanting { effects.append(.repair(block: bytes)) }

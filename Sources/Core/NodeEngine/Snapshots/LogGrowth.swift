@@ -5,7 +5,7 @@ import Consensus
 struct LogGrowth: Sendable {
     private(set) var bytes: UInt64 = 0
     private(set) var entries: UInt64 = 0
-    /// The part of `bytes` that has piled up jobs.
+    /// The part of `bytes` that is posts which have enlarged the backlog.
     private(set) var backlogBytes: UInt64 = 0
     /// The accounted size of all jobs: at the mark, now, and the largest since.
     let firstJobBytes: Int
@@ -20,7 +20,8 @@ struct LogGrowth: Sendable {
 
     /// Counts an applied entry. `jobBytes`: the size of all jobs after it.
     mutating func add(_ entry: Entry, events: [JobEvent], jobBytes: Int, _ backlog: EngineSettings.Backlog) {
-        let (block, rise) = (entry.block.count, jobBytes - self.jobBytes.peak)
+        let block = entry.block.count
+        let rise = jobBytes - self.jobBytes.peak
         bytes += UInt64(block)
         entries += 1
         if self.jobBytes.peak >= backlog.bytes, jobBytes < self.jobBytes.now,

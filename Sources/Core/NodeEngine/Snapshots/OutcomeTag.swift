@@ -87,8 +87,10 @@ extension ByteWriter {
         varint(session.number)
         sessionKey(session.key)
         string(session.who)
-        varint(UInt64(session.ttlMilliseconds))
+        // The bit above the time to live says that a principal follows.
+        varint(UInt64(session.ttlMilliseconds) | (session.principal == 0 ? 0 : 1 << 32))
         timestamp(session.openedOn)
+        if session.principal != 0 { u64(session.principal) }
     }
 
     package mutating func saved(_ entity: SavedEntity) {
@@ -186,7 +188,9 @@ extension ByteReader {
     }
 
     package mutating func savedBoard() throws(WireError) -> SavedBoard {
-        let (name, complete, flags) = (try string(), try varint(), try flags(known: 0b1111))
+        let name = try string()
+        let complete = try varint()
+        let flags = try flags(known: 0b1111)
         var board = SavedBoard(name: name, complete: complete, hasNames: flags.has(0))
         if flags.has(3) { board.lastClaim = try timestamp() }
         if flags.has(1) { board.policy = try savedPolicy() }
@@ -198,7 +202,8 @@ extension ByteReader {
     }
 
     private mutating func savedPolicy() throws(WireError) -> SavedPolicy {
-        let (flags, position) = (try flags(known: 0b1111), try varint())
+        let flags = try flags(known: 0b1111)
+        let position = try varint()
         var policy = SavedPolicy(
             pauses: try pauses(), settings: try settings(), hasOwnMemory: flags.has(0), position: position)
         if flags.has(3) { policy.groups = try groupRules() }
@@ -206,7 +211,9 @@ extension ByteReader {
         if flags.has(1) { policy.memoryEnd = try signedVarint() }
         guard flags.has(2) else { return policy }
         var sweep = TrashSweep(due: try signedVarint())
-        (sweep.priority, sweep.position, sweep.oldest) = (try priority(), try varint(), try signedVarint())
+        sweep.priority = try priority()
+        sweep.position = try varint()
+        sweep.oldest = try signedVarint()
         policy.sweep = sweep
         return policy
     }
@@ -250,9 +257,14 @@ extension ByteReader {
     }
 
     package mutating func savedOwningSession() throws(WireError) -> SavedOwningSession {
-        SavedOwningSession(
-            number: try varint(), key: try sessionKey(), who: try string(), ttlMilliseconds: try varint32(),
-            openedOn: try timestamp())
+        let number = try varint()
+        let key = try sessionKey()
+        let who = try string()
+        let ttl = try varint()
+        guard ttl >> 32 <= 1 else { throw WireError("a session's time to live is too long") }
+        return SavedOwningSession(
+            number: number, key: key, who: who, ttlMilliseconds: UInt32(truncatingIfNeeded: ttl), openedOn: try timestamp(),
+            principal: try ttl >> 32 == 0 ? 0 : principal())
     }
 
     package mutating func savedEntity() throws(WireError) -> SavedEntity {

@@ -18,7 +18,7 @@ package struct SnapshotDecoder: Sendable {
         /// The position of the first event that the snapshot has, or else of the next one.
         package fileprivate(set) var firstEvent: UInt64 = 0
         package fileprivate(set) var archive: [ArchivePart: ArchivePlan] = [:]
-        /// Those of the jobs so far; nil unless only they are read.
+        /// The details references of the jobs read so far; nil unless the decoder collects only those.
         package fileprivate(set) var references: [DetailsReference]?
         package fileprivate(set) var hasAllReferences = false
     }
@@ -53,11 +53,12 @@ package struct SnapshotDecoder: Sendable {
     package private(set) var format = DataFormat.one
     package private(set) var outline = Outline()
     private var restorer: BoardRestorer?
-    private var history: EventHistory
+    private var recentEvents: RecentEvents
     /// The received part of an incomplete record.
     private var pending: [UInt8] = []
     /// The number of whole records read, and their bytes.
-    private var (records, bytes): (UInt64, UInt64) = (0, 0)
+    private var records: UInt64 = 0
+    private var bytes: UInt64 = 0
     /// The largest calculated size of the state and its events that this node accepts.
     private let largest: UInt64
     /// The calculated size of the state and the events, according to the snapshot.
@@ -75,7 +76,7 @@ package struct SnapshotDecoder: Sendable {
         self.limits = limits
         self.pageBytes = pageBytes
         self.rememberedEvents = pageBytes == nil ? rememberedEvents : 1
-        history = EventHistory(capacity: self.rememberedEvents)
+        recentEvents = RecentEvents(capacity: self.rememberedEvents)
     }
 
     /// Reads only what the outline's `references` take, and ignores the bytes after that.
@@ -120,7 +121,8 @@ package struct SnapshotDecoder: Sendable {
         do throws(BrokenInvariant) {
             let machine = try restorer.finish()
             if checksFingerprint { try check(Fingerprint.of(machine)) }
-            return AppliedState(machine: machine, history: history, index: outline.index, configuration: outline.configuration)
+            return AppliedState(
+                machine: machine, recentEvents: recentEvents, index: outline.index, configuration: outline.configuration)
         } catch {
             throw SnapshotError(error.description)
         }
@@ -242,7 +244,7 @@ package struct SnapshotDecoder: Sendable {
             if section == .events {
                 guard count <= outline.position else { throw SnapshotError("more events than the event counter allows") }
                 outline.firstEvent = outline.position - count + 1
-                history = EventHistory(capacity: rememberedEvents, nextPosition: outline.firstEvent)
+                recentEvents = RecentEvents(capacity: rememberedEvents, nextPosition: outline.firstEvent)
             }
             goOn(section, left: count)
         case .items(let section, let left):
@@ -282,7 +284,10 @@ package struct SnapshotDecoder: Sendable {
         case .boards:
             let board = try reader.savedBoard()
             try restorer?.add(board)
-            if board.timedKeys > 0 { return stage = .keys(board.timedKeys, boards: left) }
+            if board.timedKeys > 0 {
+                stage = .keys(board.timedKeys, boards: left)
+                return
+            }
         case .jobs where outline.references != nil:
             if let reference = try reader.savedJob().job.detailsReference { outline.references?.append(reference) }
         case .jobs:
@@ -290,6 +295,7 @@ package struct SnapshotDecoder: Sendable {
             if left == 0 || jobs.count == Self.jobsAtOnce { try add(&jobs) }
         case .completed: try restorer?.addCompleted(try reader.savedJob())
         case .keys: try restorer?.add(try reader.savedKey())
+        case .conversations: try restorer?.add(try reader.savedConversation())
         case .bulkOperations: try restorer?.add(try reader.bulkOperation())
         case .flow:
             let flow = try reader.savedFlow()
@@ -303,14 +309,14 @@ package struct SnapshotDecoder: Sendable {
             return goOnWithEntities(try reader.varint(), sessions: left)
         case .events:
             let event = try reader.event()
-            guard event.position == history.nextPosition else {
-                throw SnapshotError("found event \(event.position) instead of \(history.nextPosition)")
+            guard event.position == recentEvents.nextPosition else {
+                throw SnapshotError("found event \(event.position) instead of \(recentEvents.nextPosition)")
             }
             eventBytes += UInt64(event.byteCount)
             guard eventBytes <= accounted.events else {
                 throw SnapshotError("the events exceed their declared \(accounted.events) bytes")
             }
-            history.append([event])
+            recentEvents.append([event])
         }
         goOn(section, left: left)
     }

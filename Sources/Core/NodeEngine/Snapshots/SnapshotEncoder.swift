@@ -21,7 +21,7 @@ package struct SnapshotEncoder: ~Copyable {
         encoder.begin(state)
         try state.machine.save { part throws(Failure) in
             if case .section(let section, _) = part, section == SavedSection.events.next {
-                try encoder.write(state.history, to: sink)
+                try encoder.write(state.recentEvents, to: sink)
             }
             encoder.write(part)
             try encoder.givePieces(to: sink)
@@ -38,7 +38,7 @@ package struct SnapshotEncoder: ~Copyable {
             writer.u8(SnapshotFormat.stateKind)
             writer.varint(state.index)
             writer.saved(state.machine.savedCounters)
-            writer.varint(UInt64(state.history.bytes))
+            writer.varint(UInt64(state.recentEvents.bytes))
             if let configuration = state.configuration { writer.raw(configuration.bytes) }
         }
     }
@@ -64,20 +64,22 @@ package struct SnapshotEncoder: ~Copyable {
                 writer.varint(UInt64(outcomes))
             case .outcome(let outcome): writer.saved(outcome)
             case .key(let key): writer.saved(key)
+            case .conversation(let part): writer.saved(part)
             }
         }
     }
 
-    private mutating func write<Failure>(_ history: EventHistory, to sink: Sink<Failure>) throws(Failure) {
-        write(.section(.events, count: history.count))
-        for position in history.oldest..<history.nextPosition {
-            record { $0.event(history[position]) }
+    private mutating func write<Failure>(_ recentEvents: RecentEvents, to sink: Sink<Failure>) throws(Failure) {
+        write(.section(.events, count: recentEvents.count))
+        for position in recentEvents.oldest..<recentEvents.nextPosition {
+            record { $0.event(recentEvents[position]) }
             try givePieces(to: sink)
         }
     }
 
     private mutating func end(fingerprint: UInt64) {
-        let (records, bytes) = (records, UInt64(given + writer.count))
+        let records = records
+        let bytes = UInt64(given + writer.count)
         record { writer in
             writer.u8(SnapshotFormat.endKind)
             writer.varint(records)

@@ -20,6 +20,8 @@ import BoardState
 ///       5 events    by position
 ///     keys          kind 7 and the number of idempotency keys, then these, oldest first and automatic ones last; left out
 ///                   if there are none
+///     output        kind 10 and the number of items, then each job's output by its posting position, and the requests by board
+///                   and id; left out if there are none
 ///     the end       kind 255, the number of records before, the number of bytes before, the machine's fingerprint
 ///
 /// All but the configuration has no more bytes than the state and the events count for, and a reader takes in nothing

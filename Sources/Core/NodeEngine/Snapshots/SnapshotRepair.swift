@@ -21,7 +21,10 @@ struct SnapshotRepair: Sendable {
     func mayStart(now: UInt64) -> Bool { now >= nextAttempt }
     func isRepairing(_ snapshot: SnapshotReference) -> Bool { current == snapshot }
 
-    mutating func start(_ snapshot: SnapshotReference) { (current, unidentified) = (snapshot, nil) }
+    mutating func start(_ snapshot: SnapshotReference) {
+        current = snapshot
+        unidentified = nil
+    }
 
     /// The node fetches a newer snapshot to install, which is more urgent.
     mutating func interrupt() { current = nil }
@@ -36,7 +39,8 @@ struct SnapshotRepair: Sendable {
     /// snapshot if it is now known to be unrecoverable.
     mutating func fail(isLost: Bool, now: UInt64) -> SnapshotReference? {
         guard let snapshot = current else { return nil }
-        (current, nextAttempt) = (nil, now + Self.pause)
+        current = nil
+        nextAttempt = now + Self.pause
         guard isLost else { return nil }
         unrecoverable = snapshot
         return snapshot

@@ -10,7 +10,7 @@ struct SnapshotSchedule: Sendable {
     private let backlog: EngineSettings.Backlog
     private var growth: LogGrowth
     var details = DetailsGrowth()
-    var marks = MissedMarks()
+    var marks = MissedSnapshotMarks()
     /// The entry of the last mark that this node proposed. No other is proposed until it is applied.
     private var proposedMark: LogIndex = 0
     /// A snapshot is being written.
@@ -29,7 +29,7 @@ struct SnapshotSchedule: Sendable {
     private var proposedAt: UInt64 = 0
     /// A node needs a snapshot although the log has not grown.
     private(set) var isMarkWanted = false
-    /// When that can be asked for again, and the pause after that.
+    /// When such a mark can be asked for again, and the pause after that.
     private var request: (next: UInt64, pause: UInt64) = (0, Self.pauses.lowerBound)
 
     /// Milliseconds between marks for which the log has not grown. The pause doubles while nodes keep asking: one that can't
@@ -39,7 +39,8 @@ struct SnapshotSchedule: Sendable {
     private static let pageBytes: UInt64 = 4096
 
     init(_ settings: EngineSettings, jobBytes: Int = 0, newestBytes: UInt64 = 0) {
-        (minimum, backlog) = (settings.snapshotBytes, settings.backlog)
+        minimum = settings.snapshotBytes
+        backlog = settings.backlog
         growth = LogGrowth(jobBytes: jobBytes)
         self.newestBytes = newestBytes
     }
@@ -61,7 +62,8 @@ struct SnapshotSchedule: Sendable {
     /// Whether snapshots would free enough of the details files. `keepsPurged`: a purge may yet be undone, which they would end.
     func wouldFreeDetails(areShort: Bool, keepsPurged: Bool, now: UInt64) -> Bool {
         guard now >= proposedAt + Self.pauses.lowerBound else { return false }
-        let (dead, jobBytes) = (details.endedBytes + details.purgedBytes, UInt64(growth.jobBytes.now))
+        let dead = details.endedBytes + details.purgedBytes
+        let jobBytes = UInt64(growth.jobBytes.now)
         let isQuiet = now >= details.endedAt + 2 * Self.pauses.lowerBound
         let least = max(minimum / 64, isQuiet ? jobBytes / 16 : jobBytes)
         if areShort { return details.isUncounted || dead > least }
@@ -92,7 +94,7 @@ struct SnapshotSchedule: Sendable {
         now >= proposedAt + Self.pauses.lowerBound / 10 && (details.endedBytes > 0 || growth.jobBytes.now < growth.jobBytes.peak)
     }
 
-    /// Whether a follower whose log can't grow needs one, to release a segment before it has used up its spares.
+    /// Whether a follower whose log can't grow needs a snapshot, to release a segment before it has used up its spares.
     func isDueForFullFollower(segmentBytes: UInt64) -> Bool {
         max(growth.bytes, growth.entries * Self.pageBytes) >= max(segmentBytes, newestBytes) / 2
     }
@@ -106,7 +108,7 @@ struct SnapshotSchedule: Sendable {
         hasLargeBacklog && growth.bytes >= minimum && growth.jobBytes.now <= growth.jobBytes.peak / 16
     }
 
-    /// Whether one is due while the cluster is short of disk space. The log may have stopped growing then, since posts are
+    /// Whether a snapshot is due while the cluster is short of disk space. The log may have stopped growing then, since posts are
     /// refused and the jobs are done, and only two more snapshots free it.
     func isDueForSpace(now: UInt64) -> Bool {
         hasUsedReserve || (isSecondUseful || haveJobsHalved) && now >= proposedAt + Self.pauses.lowerBound
@@ -123,7 +125,7 @@ struct SnapshotSchedule: Sendable {
     /// What the log has grown by since the newest snapshot.
     var loggedBytes: UInt64 { marked.logBytes + growth.bytes }
 
-    /// The same for the accounted size of the jobs.
+    /// How much the accounted size of the jobs has grown since the newest snapshot.
     var addedJobBytes: UInt64 { marked.jobBytes + UInt64(max(0, growth.jobBytes.now - growth.firstJobBytes)) }
 
     /// The bytes of a backlog that are only in the log, beyond what it may grow by between two snapshots anyway.
@@ -148,15 +150,17 @@ struct SnapshotSchedule: Sendable {
     mutating func wantMark(now: UInt64) {
         guard now >= request.next else { return }
         if now - request.next > Self.pauses.upperBound { request.pause = Self.pauses.lowerBound }
-        (isMarkWanted, request.next) = (true, now + request.pause)
+        isMarkWanted = true
+        request.next = now + request.pause
         request.pause = min(2 * request.pause, Self.pauses.upperBound)
     }
 
-    /// An operator needs one now.
+    /// An operator needs a snapshot now.
     mutating func requestMark() { isMarkWanted = true }
 
     mutating func markProposed(at index: LogIndex, now: UInt64) {
-        (proposedMark, proposedAt) = (index, now)
+        proposedMark = index
+        proposedAt = now
         isMarkWanted = false
     }
 
@@ -170,7 +174,7 @@ struct SnapshotSchedule: Sendable {
         return begin(jobBytes: jobBytes)
     }
 
-    /// The same for a node that takes one without a mark, since its log is full.
+    /// Returns whether the node must take a snapshot now without a mark, since its log is full.
     mutating func beginUnmarked(jobBytes: Int, now: UInt64) -> Bool {
         guard !isTaking, now >= proposedAt + Self.pauses.lowerBound / 5 else { return false }
         proposedAt = now
@@ -191,7 +195,10 @@ struct SnapshotSchedule: Sendable {
 
     /// Counts an entry that a start replays. If it is a mark, its snapshot was not written.
     mutating func replayed(_ entry: Entry, events: [JobEvent], jobBytes: Int) {
-        if applied(entry, events: events, jobBytes: jobBytes) { (isTaking, isSecondUseful) = (false, true) }
+        if applied(entry, events: events, jobBytes: jobBytes) {
+            isTaking = false
+            isSecondUseful = true
+        }
     }
 
     /// The snapshot is durable, or could not be written.
@@ -199,7 +206,9 @@ struct SnapshotSchedule: Sendable {
 
     /// There is a new newest snapshot, taken here or fetched.
     mutating func kept(storedBytes: UInt64) {
-        (newestBytes, unsavedBytes, marked) = (storedBytes, 0, (0, 0))
+        newestBytes = storedBytes
+        unsavedBytes = 0
+        marked = (0, 0)
         marks.kept()
     }
 

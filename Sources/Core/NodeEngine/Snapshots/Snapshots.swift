@@ -16,7 +16,7 @@ struct Snapshots: Sendable {
     /// This node's own, while it waits for a sync of the details files.
     var awaitingDetails: (effect: EngineEffect, index: LogIndex, sync: UInt64)?
     /// Snapshots that wait for the archive: at most one of this node's, and one that was fetched.
-    var held: [(effect: EngineEffect, ticket: SnapshotTicket)] = []
+    var awaitingArchive: [(effect: EngineEffect, ticket: SnapshotTicket)] = []
     /// The last one was skipped, so the log is longer than usual.
     var wasSkipped = false
     /// The last fetch has failed, and the node's log has said so.

@@ -5,7 +5,9 @@ import WireFormat
 // What `takeWrite` does for a command, for each operation of an exchange. See `Docs/Design/Exchanges.md`.
 extension Engine {
     mutating func takeExchange(_ write: consuming Write) {
-        var (growth, bodyBytes, haveDependencies) = (0, 0, false)
+        var growth = 0
+        var bodyBytes = 0
+        var haveDependencies = false
         write.call.command.operations.lendEach { operation in
             let facts = operation.facts
             growth += facts.growth
@@ -22,8 +24,8 @@ extension Engine {
             growth = write.call.command.facts.growth
         }
         guard needsEntry(write), !answeredAsNoOp(write, waited: false) else { return }
-        if !room.disk.isShort, !archive.holdsBackWrites, !state.machine.hasUnbuiltNames, !details.isBehind,
-            !room.intake.isWatchful, !room.backlog.isWatchful, room.memory.hasRoomForAnyPost(of: UInt64(growth))
+        if !room.disk.isShort, !archive.refusesWrites, !state.machine.hasUnbuiltNames, !details.isBehind,
+            !room.pacing.checksCommands, !room.backlog.checksCommands, room.memory.hasRoomForAnyPost(of: UInt64(growth))
         {
             room.memory.reserve(UInt64(growth))
             return queue(write, growth: UInt64(growth))
@@ -62,8 +64,8 @@ extension Engine {
             return BoardMachine.buildingNameIndex(of: want.board)
         }
         var delay = details.isBehind ? delay(of: facts) : nil
-        if archive.holdsBackWrites, operation.feedsArchive { delay = (Self.archiveIsBehind, .journalQueueBytes) }
-        if delay == nil, room.intake.isWatchful { delay = delayForRoom(of: operation, facts) }
+        if archive.refusesWrites, operation.feedsArchive { delay = (Self.archiveIsBehind, .journalQueueBytes) }
+        if delay == nil, room.pacing.checksCommands { delay = delayForRoom(of: operation, facts) }
         guard let refusal = delay?.error ?? reserveRoom(for: operation, facts, growth: growth) else { return nil }
         // Alone, an operation without an effect would have been answered before these limits applied.
         switch prospect {

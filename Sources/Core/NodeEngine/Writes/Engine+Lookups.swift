@@ -18,7 +18,7 @@ extension Engine {
         for (offset, operation) in write.call.command.operations.enumerated() {
             let facts = operation.facts
             guard let board = facts.board else { continue }
-            posted[board, default: []].formUnion(facts.newJobs.map(\.id))
+            posted[board, default: []].formUnion(facts.newJobs.filter { $0.earlierRun == nil }.map(\.id))
             guard offset >= write.lookedUp else { continue }
             var ids = OrderedSet<JobID>()
             if case .purge(_, let id) = operation { ids = [id] }
@@ -33,8 +33,33 @@ extension Engine {
         }
         guard let search else { return false }
         let wanted = FinishedSearch(board: search.board, keys: search.ids.map { .job(.init(id: $0)) }, isOutline: true)
-        perform(journal.find(wanted, for: .write(write, term: leader.term), write.client, journalContext))
+        perform(archiveRequests.find(wanted, for: .write(write, term: leader.term), write.client, archiveReadContext))
         return true
+    }
+
+    /// Returns true if the leader looks in the archive for ids that a user chose, and then takes the write again. Otherwise the
+    /// write names the jobs in memory that have such ids, since the board may forget those before the entry is applied.
+    mutating func looksUpChosenJobs(of write: inout Write) -> Bool {
+        guard let chosen = write.chosen, state.machine.format.has(.earlierRuns), !state.machine.wasAnswered(write.call),
+            state.machine.finished != nil || archivePlan(.finished) != nil
+        else { return false }
+        if state.machine.hasForgottenJobs, let (search, since) = chosen.nextSearch(for: write.call.command, in: state) {
+            // A node that keeps jobs longer than the others must not stop these posts while it is down.
+            let end = state.machine.lastPosition + 1
+            let start = min(end, max(since, archive.retiredByAllHeard(archiveContext)))
+            let purpose = FinishedRead.Purpose.chosen(write, term: leader.term, start..<end)
+            perform(archiveRequests.find(search, for: purpose, write.client, archiveReadContext))
+            return true
+        }
+        // The answer will need the results of the jobs that were found.
+        if write.call.command.hasEarlierRuns { room.hasMovedResults = true }
+        write.call.command.changeNewJobs { job, board in
+            guard chosen.isOpen(job.id, on: board), let run = state.machine.runInMemory(of: job, on: board) else { return job }
+            var job = job
+            job.earlierRun = run
+            return job
+        }
+        return false
     }
 
     /// Names the positions of a post's complete dependencies, since the board may forget those before the entry is applied.
@@ -52,7 +77,8 @@ extension Command {
     /// Puts into the command what the rules must know of these jobs, since they can't read the disk.
     mutating func resolve(with found: [FinishedJob], at positions: [JobID: UInt64]) {
         func resolved(_ job: NewJob) -> NewJob {
-            var (job, parents) = (job, job.extras?.values.parents ?? JobParents())
+            var job = job
+            var parents = job.extras?.values.parents ?? JobParents()
             for id in job.after where !parents.jobs.contains(where: { $0.id == id }) {
                 if let position = positions[id] { parents.jobs.append(.init(id: id, position: position)) }
             }

@@ -19,9 +19,11 @@ extension Engine {
         if !write.isIdentified, let refusal = identify(&write) {
             return takeRead(.settled(.refused(refusal)), write.client)
         }
-        holdBackNewWork(for: &write.call.command)
+        if write.chosen != nil, looksUpChosenJobs(of: &write) { return }
+        throttleNewWork(for: &write.call.command)
         if case .claimNext(let want) = write.call.command, admitClaim(write, want, waited: waited) { return }
         if write.call.command.isExchange { return takeExchange(write) }
+        if case .workflow = write.call.command { dropOutputIfShortOfRoom(&write.call.command) }
         let facts = write.call.command.facts
         if refusesForQueueLimit(write, bodyBytes: facts.bodyBytes, waited: waited) { return }
         resolveCompleteParents(of: &write.call.command, facts)
@@ -33,11 +35,12 @@ extension Engine {
         case .answered: return answerAgain(write)
         }
         if answeredAsNoOp(write, waited: waited) { return }
-        if facts.table == .bulkOperations || archive.holdsBackWrites, refusesForArchive(write) { return }
+        if facts.table == .bulkOperations || archive.refusesWrites, refusesForArchive(write) { return }
         if details.isBehind, let (error, budget) = delay(of: facts) { return refuse(write.client, error, over: budget) }
-        if room.intake.isWatchful, let (error, budget) = delayForRoom(of: write.call.command, facts) {
+        if room.pacing.checksCommands, let (error, budget) = delayForRoom(of: write.call.command, facts) {
             return refuse(write.client, error, over: budget)
         }
+        if facts.outputBytes > 0, refusesForOutputRate(write) { return }
         if facts.table == .schedules, let refusal = refusal(ofTimingIn: write.call.command) {
             return answerNoOp(write, .refused(refusal))
         }
@@ -63,6 +66,7 @@ extension Engine {
     private mutating func identify(_ write: inout Write) -> JobboardError? {
         write.isIdentified = true
         hashTokens(in: &write.call.command)
+        if let refusal = fitToFormat(&write.call.command) { return refusal }
         if let key = write.callerSession { return identify(&write.call, inCallerSession: key) }
         if case .openSession(let key, _) = write.call.command {
             guard write.resumes, state.machine.session(with: key) == nil else { return nil }

@@ -28,7 +28,7 @@ struct LeaderRequests: Sendable {
         var unproposed: [ClientReference] = []
         /// The next leader may commit these requests, so their outcome is unknown.
         var proposed: [ClientReference] = []
-        /// Claims that were parked or held. They were not proposed either.
+        /// Claims that were parked or awaited an index. They were not proposed either.
         var waiting: [ClientReference] = []
     }
 
@@ -49,7 +49,8 @@ struct LeaderRequests: Sendable {
         term = 0
         noOpAnswers.removeAll()
         heartbeats = Heartbeats()
-        (bulk, storedPurges) = (BulkSteps(), StoredPurgeSteps())
+        bulk = BulkSteps()
+        storedPurges = StoredPurgeSteps()
         schedules = ScheduleSteps()
         moves = ResultMoves()
         for duty in Duty.allCases { self[duty] = 0 }

@@ -69,7 +69,8 @@ package struct NoOpAnswers: Sendable {
 
         func offset(of sequence: UInt64) -> Int {
             guard let last = answered.last, last.sequence >= sequence else { return answered.count }
-            var (low, high) = (0, answered.count)
+            var low = 0
+            var high = answered.count
             while low < high {
                 let middle = (low + high) / 2
                 if answered[middle].sequence < sequence { low = middle + 1 } else { high = middle }
@@ -98,7 +99,10 @@ package struct NoOpAnswers: Sendable {
         let size: Int
         let session: UInt64
 
-        init(_ session: UInt64, count: Int) { (size, self.session) = (Int.bitWidth - count.leadingZeroBitCount, session) }
+        init(_ session: UInt64, count: Int) {
+            size = Int.bitWidth - count.leadingZeroBitCount
+            self.session = session
+        }
 
         static func < (left: Sized, right: Sized) -> Bool {
             left.size != right.size ? left.size > right.size : left.session < right.session
@@ -186,7 +190,8 @@ package struct NoOpAnswers: Sendable {
     private mutating func change(_ id: UInt64, _ body: (inout Session) -> Void) {
         let (before, after) = Self.change(&sessions[id, default: Session()], body)
         count += after - before
-        let (old, new) = (Sized(id, count: before), Sized(id, count: after))
+        let old = Sized(id, count: before)
+        let new = Sized(id, count: after)
         guard old != new else { return }
         if old.size > 0 { largest.remove(old) }
         if new.size > 0 { largest.insert(new) }

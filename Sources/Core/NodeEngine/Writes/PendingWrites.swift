@@ -98,7 +98,8 @@ struct PendingWrites: Sendable {
         let unproposed = batches.removeAll() + awaitingTermStart.removeAll()
         let lost = proposed.flatMap(\.writes)
         proposed = []
-        (proposedBytes, proposedClaims) = (0, 0)
+        proposedBytes = 0
+        proposedClaims = 0
         finishedBatches = batches.begun
         return (unproposed, lost)
     }
@@ -146,9 +147,13 @@ extension PendingWrites {
         let uncommittedBlocks: UInt64
 
         init(_ settings: EngineSettings) {
-            (batchBytes, batchCommands, claimedJobs) = (settings.batchBytes, settings.batchCommands, settings.claimedJobs)
-            (awaitingTermStart, largestCommand) = (settings.writesAwaitingTermStart, settings.largestCommand)
-            (waitingBytes, proposedBytes) = (settings.waitingLimit, settings.waitingBytes)
+            batchBytes = settings.batchBytes
+            batchCommands = settings.batchCommands
+            claimedJobs = settings.claimedJobs
+            awaitingTermStart = settings.writesAwaitingTermStart
+            largestCommand = settings.largestCommand
+            waitingBytes = settings.waitingLimit
+            proposedBytes = settings.waitingBytes
             uncommittedBlocks = settings.uncommittedBlocks
         }
     }

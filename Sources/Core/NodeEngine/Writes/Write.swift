@@ -18,6 +18,7 @@ struct Write: Sendable {
     var lookedUp: Int16 = 0
     /// The hash of `Sending.session`.
     var callerSession: SessionKey?
+    var chosen: ChosenJobs?
     /// An exchange as it was before the leader refused some of its operations, which an earlier copy may carry out after all.
     var original: Original?
 

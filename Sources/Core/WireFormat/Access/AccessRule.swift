@@ -21,6 +21,8 @@ package struct AccessRule: Sendable {
     let who: String?
     /// Another board, on which the caller posts children and reads their results.
     var childBoard: String?
+    /// Roles that it needs as well, each of them.
+    var alsoNeeds: [AccessRoles] = []
 
     package init(_ action: StaticString, _ roles: AccessRoles, _ scope: Scope, who: String? = nil) {
         self.action = action
@@ -42,6 +44,8 @@ extension Request {
         case .read(let query, _): query.accessRule
         case .waitForClaimable(let board, _): AccessRule("wait for jobs", [.read, .work], .board(board))
         case .waitForEnd(let board, _, _): AccessRule("wait for results", .read, .board(board))
+        case .follow(let query, _): AccessRule("follow jobs", .read, .board(query.board))
+        case .waitForAnswer(let board, _, _): AccessRule("read answers", .read, .board(board))
         case .watch(let board, _, _): AccessRule("watch events", .read, .init(board))
         case .heartbeat: AccessRule("send heartbeats", .work, .own)
         case .transferLeadership: AccessRule("transfer the leadership", .admin, .cluster)
@@ -60,7 +64,7 @@ extension Query {
         case .explainClaim(let want): AccessRule("explain claims", [.read, .work], .board(want.board))
         case .owner(let board, _), .count(let board, _), .explain(let board, _), .board(let board):
             AccessRule("read jobs", .read, .board(board))
-        case .jobs(let query): AccessRule("list jobs", .read, .board(query.board))
+        case .jobs(let query): AccessRule("list jobs", .read, query.isOfAllBoards ? .cluster : .board(query.board))
         case .history(let query): AccessRule("read histories", .read, .board(query.board))
         // `cancel` is enough to prepare and follow a bulk cancel; `Grant.redacted` hides the jobs and the other operations.
         case .bulkPreview(let want, _):
@@ -103,7 +107,7 @@ extension Command {
             claim.fence == nil
                 ? AccessRule("trash jobs without a fence", .admin, .board(claim.board))
                 : AccessRule("trash jobs", .work, .board(claim.board), who: claim.who)
-        case .openOwningSession(_, let who, _): AccessRule("open sessions", .work, .own, who: who)
+        case .openOwningSession(_, let who, _, _): AccessRule("open sessions", .work, .own, who: who)
         case .closeOwningSession: AccessRule("close sessions", .work, .own)
         case .register(let entity, _): AccessRule("register workers", .work, entity.board.map { .board($0) } ?? .own)
         case .restore(let board, _): AccessRule("restore jobs", .admin, .board(board))
@@ -135,6 +139,13 @@ extension WorkflowCommand {
             return rule
         case .continueWith(let claim, _, _, _), .windUp(let claim, _, _, _), .atMostOnce(let claim, _, _, _):
             return AccessRule("work on jobs", .work, .board(claim.board), who: claim.who)
+        case .emit(let want): return AccessRule("work on jobs", .work, .board(want.claim.board), who: want.claim.who)
+        case .send(let want):
+            var rule = AccessRule(want.request == nil ? "post jobs with signals" : "ask jobs", .signal, .board(want.board))
+            // Otherwise a request would have its effect, and its asker never learn that.
+            rule.alsoNeeds = (want.post == nil ? [] : [.post]) + (want.request == nil ? [] : [.read])
+            return rule
+        case .signal(let board, _, JobStep.acceptedPrefix, _): return AccessRule("accept a job's steps", .admin, .board(board))
         case .signal(let board, _, _, _): return AccessRule("send signals", .signal, .board(board))
         case .restore(let board, _, _, _): return AccessRule("restore jobs", .admin, .board(board))
         }

@@ -37,6 +37,9 @@ package struct Grant: Sendable, Equatable {
             case .board, .callersBoards, .own: break
             }
         }
+        for role in rule.alsoNeeds {
+            if let refusal = refusal(of: AccessRule(rule.action, role, rule.scope)) { return refusal }
+        }
         if let board = rule.childBoard {
             for role in [AccessRoles.post, .read] {
                 if let refusal = refusal(of: AccessRule("call children", role, .board(board))) { return refusal }
@@ -51,7 +54,8 @@ package struct Grant: Sendable, Equatable {
         var first: JobboardError?
         for offset in operations.indices {
             guard let error = refusal(of: operations[offset].accessRule) else { continue }
-            (operations[offset], first) = (.refusing(error), first ?? error)
+            operations[offset] = .refusing(error)
+            first = first ?? error
         }
         return first
     }
@@ -96,7 +100,12 @@ package struct Grant: Sendable, Equatable {
             page.entities.removeAll { !($0.content.board.map(own.contains) ?? false) }
             return .entities(page)
         case .explanation(var explanation):
-            explanation.reasons.removeAll { !($0.board.map(boards.contains) ?? true) }
+            explanation.reasons = explanation.reasons.compactMap { reason in
+                guard let board = reason.board else { return reason }
+                // A cycle may pass through further boards.
+                if reason.kind == .cycle { return WaitReason(.cycle, text: "jobs wait for each other, some on another board") }
+                return boards.contains(board) ? reason : nil
+            }
             return .explanation(explanation)
         default: return response
         }
@@ -126,7 +135,12 @@ package struct Grant: Sendable, Equatable {
     }
 
     private static func withoutResult(_ job: Job) -> Job {
-        job.result == nil ? job : changing(job) { ($0.result, $0.followUps) = (nil, nil) }
+        job.result == nil
+            ? job
+            : changing(job) {
+                $0.result = nil
+                $0.followUps = nil
+            }
     }
 
     /// A poster gets back only the texts that it has just sent. `sent`: nil if the job may be another's.
@@ -141,14 +155,24 @@ package struct Grant: Sendable, Equatable {
             if rare.traceparent != sent?.traceparent { rare.traceparent = nil }
             if rare.extras != nil {
                 rare.extras = JobExtras.changing(rare.extras) {
-                    ($0.checkpoint, $0.runUntil, $0.workflow) = (nil, nil, sent?.workflow)
+                    $0.checkpoint = nil
+                    $0.runUntil = nil
+                    $0.workflow = sent?.workflow
                 }
             }
-            if sent == nil { (rare.book, rare.extras) = (nil, nil) }
+            if sent == nil {
+                rare.book = nil
+                rare.extras = nil
+            }
         }
-        (job.owner, job.fence, job.claimEnd) = (nil, nil, nil)
+        job.owner = nil
+        job.fence = nil
+        job.claimEnd = nil
         job.forgetClaimStart()
-        if job.details != sent?.details { (job.details, job.isPartial) = ([], true) }
+        if job.details != sent?.details {
+            job.details = []
+            job.isPartial = true
+        }
         return job
     }
 

@@ -64,7 +64,9 @@ extension BulkNotices: JSONObject {
 extension BulkNotice: JSONObject {
     package static let jsonTable = JSONTable<Self>([
         .key("uuid", as: Schemas.uuid) { $0.job },
-        .key("kind", "An error's code, or compensated, called_again, step, key, needed or copy. More may be added.") { $0.kind },
+        .key("kind", "An error's code, or compensated, called_again, replaced, step, key, needed or copy. More may be added.") {
+            $0.kind
+        },
         .key("text") { $0.text },
         .key("more", "The number of notices of this kind that were left out after this one.") { $0.more },
     ]).named("BulkNotice")

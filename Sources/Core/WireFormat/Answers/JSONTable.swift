@@ -13,7 +13,10 @@ package struct JSONTable<Root>: Sendable {
     /// The keys, for the schema of a request that shares them.
     package private(set) var fields: [Schema.Field]
 
-    package init(_ rows: [Row]) { (self.rows, fields) = (rows, rows.flatMap(\.fields)) }
+    package init(_ rows: [Row]) {
+        self.rows = rows
+        fields = rows.flatMap(\.fields)
+    }
 
     package var schema: Schema { name.map { .named($0, .object(fields)) } ?? .object(fields) }
 

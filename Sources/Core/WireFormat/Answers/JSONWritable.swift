@@ -61,7 +61,7 @@ extension JobTimestamp: JSONWritable {
 
 extension JobID: JSONWritable {
     package static var jsonSchema: Schema { Schemas.uuid }
-    package func writeJSON(to writer: inout JSONWriter) { writer.string(description) }
+    package func writeJSON(to writer: inout JSONWriter) { writer.uuid(self) }
 }
 
 extension Optional: JSONWritable where Wrapped: JSONWritable {

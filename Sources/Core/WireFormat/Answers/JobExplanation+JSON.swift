@@ -36,7 +36,9 @@ extension WaitReason: JSONObject {
         .ifSet("jobs", "The number of jobs on the board that this applies to.") { $0.jobs },
         .ifSet("waits_for", as: dependencies, "Jobs that must end or start first.") { $0.waitsFor.unlessEmpty },
         .ifSet("since", "When the job was suspended.") { $0.since },
-        .ifSet("board", as: Schemas.board, "The board of the failing descendant.") { $0.board },
-        .ifSet("name", as: Schemas.name, "Its name.") { $0.name },
+        .ifSet("board", as: Schemas.board, "The board of the descendant, or another one that a cycle passes through.") {
+            $0.board
+        },
+        .ifSet("name", as: Schemas.name, "The name of the descendant or step.") { $0.name },
     ]).named("WaitReason")
 }

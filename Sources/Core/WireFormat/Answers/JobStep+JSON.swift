@@ -30,6 +30,7 @@ extension JobStep: JSONObject {
         .ifSet("attempt_of", as: Schemas.name, "In the sleep after a failed attempt: that step. value is the error.") {
             $0.attemptOf
         },
+        .ifSet("request", "The id of the request that the wait has taken, if its signal wants an answer.") { $0.request },
     ]).named("Step")
 }
 
@@ -56,6 +57,7 @@ extension JobSignal: JSONObject {
         .key("name", as: Schemas.name) { $0.name },
         .key("value") { RawJSON(bytes: $0.value) },
         .key("sent_on") { $0.sentOn },
+        .ifSet("request", "Its id, if it wants an answer.") { $0.request },
     ]).named("Signal")
 }
 

@@ -149,13 +149,13 @@ extension ArchiveStatus.Part: JSONObject {
         .key("lower_limits") { $0.isLimited },
         .key("unacknowledged") { $0.unacknowledged },
         // Nodes of 0.4.0 don't tell the rest.
-        .ifSet("lost_ranges") { $0.details.map { PositionRange.all(in: $0.lostPositions) } },
-        .ifSet("under_replicated") { $0.details?.underReplicated },
-        .ifSet("backlogged") { $0.details?.isBacklogged },
-        .ifSet("holds_back_writes") { $0.details?.holdsBackWrites },
-        .ifSet("oldest_held_position") { $0.details?.oldestHeld },
-        .ifSet("max_bytes") { $0.details?.maxBytes },
-        .ifSet("max_age_ms") { $0.details?.maxAge },
+        .ifSet("lost_ranges") { $0.diagnostics.map { PositionRange.all(in: $0.lostPositions) } },
+        .ifSet("under_replicated") { $0.diagnostics?.underReplicated },
+        .ifSet("backlogged") { $0.diagnostics?.isBacklogged },
+        .ifSet("holds_back_writes") { $0.diagnostics?.refusesWrites },
+        .ifSet("oldest_held_position") { $0.diagnostics?.oldestReadable },
+        .ifSet("max_bytes") { $0.diagnostics?.maxBytes },
+        .ifSet("max_age_ms") { $0.diagnostics?.maxAge },
     ])
 }
 

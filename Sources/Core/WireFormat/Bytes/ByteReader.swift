@@ -137,7 +137,7 @@ package struct ByteReader {
         try string(length(varint()))
     }
 
-    /// The same for text of at most `maximum` bytes.
+    /// Reads text that follows its length, and has at most `maximum` bytes.
     @inline(__always)
     package mutating func string(maximum: Int) throws(WireError) -> String {
         let bytes = try length(varint())

@@ -2,10 +2,11 @@
 ///
 /// Each value has exactly one encoding, and `ByteReader` accepts no other. So decoding and encoding again gives the same bytes.
 ///
-/// It owns its memory, since an array would check for each field whether it is shared. All writes go through `room(for:)`.
+/// It uses raw memory, since an array would make a copy-on-write check for each field. Every append first calls `room(for:)`,
+/// which grows that memory.
 package struct ByteWriter: ~Copyable {
     private var memory: UnsafeMutableRawBufferPointer
-    /// False while it is on the stack.
+    /// False while `memory` is the temporary buffer of `onStack`, which must not be freed.
     private var ownsMemory: Bool
     /// The number of bytes written so far.
     package private(set) var count = 0
@@ -17,7 +18,7 @@ package struct ByteWriter: ~Copyable {
         ownsMemory = isOwned
     }
 
-    /// Lends a writer that allocates nothing for up to 1 KiB. `body` must not move it elsewhere.
+    /// Lends a writer that allocates nothing for up to 1 KiB. The writer must not outlive `body`.
     package static func onStack(_ body: (inout ByteWriter) -> Void) {
         withUnsafeTemporaryAllocation(byteCount: 1024, alignment: 8) { memory in
             var writer = ByteWriter(memory, isOwned: false)
@@ -34,7 +35,7 @@ package struct ByteWriter: ~Copyable {
 
     package func withBytes<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result { body(written) }
 
-    /// Saves the copies that growing step by step would make.
+    /// Makes room for `size` more bytes at once, which saves the copies of growing step by step.
     package mutating func reserve(_ size: Int) { _ = room(for: size) }
 
     /// Drops all bytes from this offset on.
@@ -43,7 +44,7 @@ package struct ByteWriter: ~Copyable {
         count = offset
     }
 
-    /// Empties it for another use. Memory of more than `capacity` bytes is freed.
+    /// Empties the writer for reuse. It keeps its memory, unless that is larger than `capacity` bytes.
     package mutating func removeAll(keepingUpTo capacity: Int) {
         if memory.count > capacity { self = ByteWriter() } else { count = 0 }
     }
@@ -62,7 +63,8 @@ package struct ByteWriter: ~Copyable {
         let larger = UnsafeMutableRawBufferPointer.allocate(byteCount: 2 * memory.count + size, alignment: 8)
         larger.copyMemory(from: written)
         if ownsMemory { memory.deallocate() }
-        (memory, ownsMemory) = (larger, true)
+        memory = larger
+        ownsMemory = true
     }
 
     @inline(__always)
@@ -97,7 +99,7 @@ package struct ByteWriter: ~Copyable {
 
     @inline(never)
     private mutating func longVarint(_ value: UInt64) {
-        // The low 56 bits, spread over eight bytes in three steps.
+        // Spreads the low 56 bits over eight bytes, by splitting them into groups of 28, 14 and then 7 bits.
         var word = value & 0x0fff_ffff | (value & 0x00ff_ffff_f000_0000) << 4
         word = word & 0x0000_3fff_0000_3fff | (word & 0x0fff_c000_0fff_c000) << 2
         word = word & 0x007f_007f_007f_007f | (word & 0x3f80_3f80_3f80_3f80) << 1
@@ -105,9 +107,10 @@ package struct ByteWriter: ~Copyable {
             store((word | 0x8080_8080_8080_8080).littleEndian)
             return varint(value >> 56)
         }
-        let unused = word.leadingZeroBitCount & ~7
-        store((word | 0x0080_8080_8080_8080 &>> unused).littleEndian)
-        count &-= unused >> 3
+        // Stores all eight bytes, with the top bit set in those before the last used one, and then takes back the unused ones.
+        let unusedBits = word.leadingZeroBitCount & ~7
+        store((word | 0x0080_8080_8080_8080 &>> unusedBits).littleEndian)
+        count &-= unusedBits >> 3
     }
 
     /// A varint in which small negative numbers are short too: 0, -1, 1, -2, … become 0, 1, 2, 3, …
@@ -132,7 +135,7 @@ package struct ByteWriter: ~Copyable {
         raw(value)
     }
 
-    /// The length as a `u32`, then the bytes: for blocks, whose length can then be patched or skipped in place.
+    /// The length as a `u32`, then the bytes. For blocks of data: a length of fixed size can be patched or skipped in place.
     package mutating func longByteString(_ value: [UInt8]) {
         precondition(value.count <= UInt32.max, "\(value.count) bytes do not fit a 32-bit length")
         u32(UInt32(value.count))

@@ -58,7 +58,8 @@ extension ByteWriter {
 
 extension ByteReader {
     package mutating func formats() throws(WireError) -> FormatRange {
-        let (oldest, newest) = (try u16(), try u16())
+        let oldest = try u16()
+        let newest = try u16()
         guard oldest > 0, oldest <= newest else { throw WireError("formats \(oldest) to \(newest)") }
         return FormatRange(oldest, newest)
     }

@@ -45,8 +45,11 @@ extension ByteReader {
     mutating func security() throws(WireError) -> SecurityStatus {
         var status = SecurityStatus()
         status.isStale = try bool()
-        (status.certificateEnd, status.authorityEnd, status.accessDigest) = (try varint(), try varint(), try varint())
-        (status.plainClients, status.plainPeers) = (try varint(), try varint())
+        status.certificateEnd = try varint()
+        status.authorityEnd = try varint()
+        status.accessDigest = try varint()
+        status.plainClients = try varint()
+        status.plainPeers = try varint()
         for refusal in SecurityStatus.Refusal.allCases { status.refusals[refusal] = try varint() }
         return status
     }

@@ -207,7 +207,9 @@ extension ByteReader {
         let flags = try flags(known: knownFlags)
         let kind = JobEvent.Kind(rawValue: try u8())
         guard kind.isKnown || skipsUnknown else { throw .newer("unknown event \(kind.rawValue)") }
-        let (position, time, board) = (try varint(), try timestamp(), try string())
+        let position = try varint()
+        let time = try timestamp()
+        let board = try string()
         let job = try flags.has(3) ? nil : jobID()
         let name = try flags.has(4) ? nil : string()
         let owner = try flags.has(0) ? string() : nil
@@ -230,9 +232,8 @@ extension ByteReader {
         let flags = try flags(known: 0b111_1111_1111)
         let role: NodeStatus.Role = try tag("role")
         var status = NodeStatus(cluster: try string(), node: try varint(), role: role, term: 0)
-        (status.headroom, status.clusterHeadroom) = (
-            Self.headroom(lacking: flags >> 2 & 0b11), Self.headroom(lacking: flags >> 4 & 0b11)
-        )
+        status.headroom = Self.headroom(lacking: flags >> 2 & 0b11)
+        status.clusterHeadroom = Self.headroom(lacking: flags >> 4 & 0b11)
         status.isShortOfMemory = flags.has(7)
         if flags.has(0) { status.leader = try varint() }
         if flags.has(1) {
@@ -268,10 +269,15 @@ extension ByteReader {
         // The fields of unknown flags come last, and are skipped.
         let later = remaining > 0 ? try varint() : 0
         if later.has(0) { status.security = try security() }
-        if later.has(1) { (status.generation, status.lastBackup) = (try varint(), try varint()) }
+        if later.has(1) {
+            status.generation = try varint()
+            status.lastBackup = try varint()
+        }
         if later.has(2) {
             status.formats.version = try string()
-            (status.formats.cluster, status.formats.folder, status.formats.newest) = (try u16(), try u16(), try u16())
+            status.formats.cluster = try u16()
+            status.formats.folder = try u16()
+            status.formats.newest = try u16()
         }
         if later.has(3) { status.membership = try membership() }
         if later.has(4) { status.clocks = try clocks() }

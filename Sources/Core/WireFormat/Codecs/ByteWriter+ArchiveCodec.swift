@@ -50,11 +50,14 @@ extension ByteWriter {
 
     mutating func archiveDetails(_ status: ArchiveStatus) {
         for part in ArchivePart.allCases {
-            bool(status[part].details != nil)
-            guard let details = status[part].details else { continue }
-            varint(flag(details.isBacklogged, 0) | flag(details.holdsBackWrites, 1))
-            positions(details.lostPositions)
-            for number in [details.acknowledged, details.underReplicated, details.oldestHeld, details.maxBytes, details.maxAge] {
+            bool(status[part].diagnostics != nil)
+            guard let diagnostics = status[part].diagnostics else { continue }
+            varint(flag(diagnostics.isBacklogged, 0) | flag(diagnostics.refusesWrites, 1))
+            positions(diagnostics.lostPositions)
+            for number in [
+                diagnostics.acknowledged, diagnostics.underReplicated, diagnostics.oldestReadable, diagnostics.maxBytes,
+                diagnostics.maxAge,
+            ] {
                 varint(number)
             }
         }
@@ -96,7 +99,8 @@ extension ByteReader {
     /// Reads what follows the part.
     package mutating func archivePlan() throws(WireError) -> ArchivePlan {
         var plan = ArchivePlan()
-        (plan.first, plan.lost) = (try varint(), try positions(maxRanges: ArchivePlan.maxLosses))
+        plan.first = try varint()
+        plan.lost = try positions(maxRanges: ArchivePlan.maxLosses)
         plan.skipped = try positions(maxRanges: ArchivePlan.maxSkips)
         for _ in 0..<(try count(minimumSize: 3, maximum: ArchivePlan.maxLimits)) {
             plan.limits.append(ArchivePlan.Limits(node: try varint(), bytes: try varint(), age: try varint()))
@@ -104,16 +108,18 @@ extension ByteReader {
         return plan
     }
 
-    /// The same with the fields of format 5.
+    /// An archive plan with the fields of format 5.
     package mutating func fullArchivePlan() throws(WireError) -> ArchivePlan {
         var plan = try archivePlan()
-        (plan.acknowledged, plan.erased) = (try positions(maxRanges: ArchivePlan.maxLosses), try varint())
+        plan.acknowledged = try positions(maxRanges: ArchivePlan.maxLosses)
+        plan.erased = try varint()
         guard plan.needsFormatFive else { throw WireError("a plan has empty fields of format 5") }
         return plan
     }
 
     package mutating func positions() throws(WireError) -> Range<UInt64> {
-        let (first, count) = (try varint(), try varint())
+        let first = try varint()
+        let count = try varint()
         guard count <= .max - first else { throw WireError("a range of positions is too long") }
         return first..<first + count
     }
@@ -152,9 +158,15 @@ extension ByteReader {
     mutating func archiveStatus() throws(WireError) -> ArchiveStatus {
         var status = ArchiveStatus()
         for name in ArchivePart.allCases {
-            var (part, flags) = (ArchiveStatus.Part(), try flags(known: 0b111))
-            (part.isShort, part.isClusterShort, part.isLimited) = (flags.has(0), flags.has(1), flags.has(2))
-            (part.first, part.missing, part.unavailable, part.lost) = (try varint(), try varint(), try varint(), try varint())
+            var part = ArchiveStatus.Part()
+            let flags = try flags(known: 0b111)
+            part.isShort = flags.has(0)
+            part.isClusterShort = flags.has(1)
+            part.isLimited = flags.has(2)
+            part.first = try varint()
+            part.missing = try varint()
+            part.unavailable = try varint()
+            part.lost = try varint()
             status[name] = part
         }
         status.lastBeforeRestore = try varint()
@@ -163,12 +175,17 @@ extension ByteReader {
 
     mutating func archiveDetails(into status: inout ArchiveStatus) throws(WireError) {
         for part in ArchivePart.allCases where try bool() {
-            var (details, flags) = (ArchiveStatus.Details(), try flags(known: 0b11))
-            (details.isBacklogged, details.holdsBackWrites) = (flags.has(0), flags.has(1))
-            details.lostPositions = try positions(maxRanges: ArchivePlan.maxLosses)
-            (details.acknowledged, details.underReplicated, details.oldestHeld) = (try varint(), try varint(), try varint())
-            (details.maxBytes, details.maxAge) = (try varint(), try varint())
-            status[part].details = details
+            var diagnostics = ArchiveStatus.Diagnostics()
+            let flags = try flags(known: 0b11)
+            diagnostics.isBacklogged = flags.has(0)
+            diagnostics.refusesWrites = flags.has(1)
+            diagnostics.lostPositions = try positions(maxRanges: ArchivePlan.maxLosses)
+            diagnostics.acknowledged = try varint()
+            diagnostics.underReplicated = try varint()
+            diagnostics.oldestReadable = try varint()
+            diagnostics.maxBytes = try varint()
+            diagnostics.maxAge = try varint()
+            status[part].diagnostics = diagnostics
         }
     }
 

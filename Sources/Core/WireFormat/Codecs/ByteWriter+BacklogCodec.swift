@@ -46,8 +46,12 @@ extension ByteReader {
     mutating func backlogStatus() throws(WireError) -> BacklogStatus {
         var status = BacklogStatus()
         status.refusal = try tag("kind of refusal")
-        (status.bytes, status.limit, status.fileBytes) = (try varint(), try varint(), try varint())
-        (status.missing, status.lost, status.heldCount) = (try varint(), try varint(), try varint())
+        status.bytes = try varint()
+        status.limit = try varint()
+        status.fileBytes = try varint()
+        status.missing = try varint()
+        status.lost = try varint()
+        status.heldCount = try varint()
         for _ in 0..<(try count(minimumSize: 18, maximum: BacklogStatus.maxHeldJobs)) { status.heldJobs.append(try link()) }
         return status
     }

@@ -29,7 +29,8 @@ extension ByteReader {
     mutating func backupStep() throws(WireError) -> BackupStep {
         switch try tag("backup step") as BackupTag {
         case .start:
-            let (id, flags) = (try u64(), try flags(known: 0b11))
+            let id = try u64()
+            let flags = try flags(known: 0b11)
             return .start(id: id, covering: try varint(), fromOldest: flags.has(0), withArchive: flags.has(1))
         case .read: return .read(id: try u64(), offset: try varint(), maxBytes: try varint32())
         case .close: return .close(id: try u64())

@@ -133,7 +133,9 @@ extension ByteReader {
         // The smallest has flags, directions, a time and a position.
         for _ in 0..<(try count(minimumSize: 4, maximum: AnswerBounds.pauses)) {
             let flags = try flags(known: 0b111)
-            let (flow, since, position) = (try self.flow(), try timestamp(), try varint())
+            let flow = try self.flow()
+            let since = try timestamp()
+            let position = try varint()
             pauses.append(
                 BoardPause(
                     name: try flags.has(0) ? string() : nil, flow: flow, reason: try flags.has(1) ? string() : nil, since: since,

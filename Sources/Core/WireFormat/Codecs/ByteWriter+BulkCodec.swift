@@ -168,11 +168,14 @@ extension ByteReader {
     /// The flag for losses is not among the known ones, so that only answers can have it.
     private mutating func flaggedOperation() throws(WireError) -> (operation: BulkOperation, hasLosses: Bool) {
         let flags = try flags(known: 0b1)
-        let (id, request, startedOn) = (try varint(), try bulkRequest(), try timestamp())
+        let id = try varint()
+        let request = try bulkRequest()
+        let startedOn = try timestamp()
         let state: BulkOperation.State = try tag("state of a bulk operation")
         let end = try flags.has(0) ? timestamp() : nil
         var operation = BulkOperation(id: id, request, startedOn: startedOn, expected: try number())
-        (operation.state, operation.endedOn) = (state, end)
+        operation.state = state
+        operation.endedOn = end
         operation.examined = try number()
         operation.changed = try number()
         operation.skipped = try number()
@@ -203,7 +206,10 @@ extension ByteReader {
 
     mutating func bulkPreview() throws(WireError) -> BulkPreview {
         let flags = try flags(known: 0b111)
-        let (examined, expected, matched, skipped) = (try number(), try number(), try number(), try number())
+        let examined = try number()
+        let expected = try number()
+        let matched = try number()
+        let skipped = try number()
         let position = try varint()
         let cursor = try flags.has(0) ? cursor() : nil
         var preview = BulkPreview(

@@ -59,7 +59,8 @@ extension ByteReader {
         if flags.has(2) { explanation.lastClaim = try timestamp() }
         explanation.reasons = try reasons()
         guard flags.has(3) else { return explanation }
-        (explanation.restoreWarnings, explanation.purgeWarnings) = (try warnings(), try warnings())
+        explanation.restoreWarnings = try warnings()
+        explanation.purgeWarnings = try warnings()
         guard !(explanation.restoreWarnings + explanation.purgeWarnings).isEmpty else {
             throw WireError("a field for no warnings")
         }

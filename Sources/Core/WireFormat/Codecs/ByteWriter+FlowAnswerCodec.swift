@@ -140,7 +140,8 @@ extension ByteReader {
     }
 
     mutating func flowAnswer() throws(WireError) -> FlowAnswer {
-        let (tag, text) = (try tag("answer about groups or schedules") as FlowAnswerTag, try optionalString())
+        let tag = try tag("answer about groups or schedules") as FlowAnswerTag
+        let text = try optionalString()
         switch tag {
         case .groups:
             let rules = try items { reader throws(WireError) in try reader.groupRule() }
@@ -150,16 +151,19 @@ extension ByteReader {
             let schedules = try items { reader throws(WireError) in try reader.scheduleStatus() }
             return .schedules(SchedulesPage(schedules: schedules, cursor: text))
         case .times:
-            var (times, offsets) = ([JobTimestamp](), [Int]())
+            var times = [JobTimestamp]()
+            var offsets = [Int]()
             for _ in 0..<(try count(minimumSize: 2, maximum: AnswerBounds.boards)) {
                 times.append(try timestamp())
                 offsets.append(Int(try signedVarint()))
             }
             return .times(ScheduleTimes(times: times, offsets: offsets, warning: text))
         case .related:
-            let (owner, total) = (try optionalString(), try bool() ? number() : nil)
+            let owner = try optionalString()
+            let total = try bool() ? number() : nil
             var page = RelatedJobs(jobs: try jobs(), cursor: text)
-            (page.owner, page.total) = (owner, total)
+            page.owner = owner
+            page.total = total
             return .related(page)
         }
     }
@@ -175,22 +179,31 @@ extension ByteReader {
     }
 
     private mutating func groupStatus() throws(WireError) -> GroupStatus {
-        let (flags, name) = (try flags(known: 0b11), try string())
+        let flags = try flags(known: 0b11)
+        let name = try string()
         let counts = (try number(), try number(), try number(), try number())
-        let (reason, until) = (try optionalString(), try flags.has(0) ? timestamp() : nil)
+        let reason = try optionalString()
+        let until = try flags.has(0) ? timestamp() : nil
         var status = GroupStatus(name: name, rule: try flags.has(1) ? groupRule() : nil)
         (status.unclaimed, status.ready, status.claimed, status.trashed) = counts
-        (status.limitedBy, status.limitedUntil) = (reason.map(WaitReason.Kind.init), until)
+        status.limitedBy = reason.map(WaitReason.Kind.init)
+        status.limitedUntil = until
         return status
     }
 
     package mutating func scheduleStatus() throws(WireError) -> ScheduleStatus {
-        let (flags, revision) = (try flags(known: 0b1_1111), try varint())
+        let flags = try flags(known: 0b1_1111)
+        let revision = try varint()
         let counts = (try varint(), try varint(), try varint(), try number())
-        let (due, lastRun, problem) = (try timestamp(), try flags.has(2) ? timestamp() : nil, try optionalString())
+        let due = try timestamp()
+        let lastRun = try flags.has(2) ? timestamp() : nil
+        let problem = try optionalString()
         var status = ScheduleStatus(try schedule(), revision: revision, due: due)
         (status.runs, status.missed, status.skipped, status.live) = counts
-        (status.isPaused, status.isPlanned, status.lastRun, status.problem) = (flags.has(0), flags.has(1), lastRun, problem)
+        status.isPaused = flags.has(0)
+        status.isPlanned = flags.has(1)
+        status.lastRun = lastRun
+        status.problem = problem
         if flags.has(3) {
             status.lastOutcome = ScheduleOutcome(try tag("outcome of a run"), of: try jobID(), at: try timestamp())
         }
@@ -199,8 +212,9 @@ extension ByteReader {
     }
 
     mutating func flowCounts(into counts: inout BoardsPage.FlowCounts) throws(WireError) {
-        (counts.groups, counts.limited, counts.dependent, counts.schedules) = (
-            try varint(), try varint(), try varint(), try varint()
-        )
+        counts.groups = try varint()
+        counts.limited = try varint()
+        counts.dependent = try varint()
+        counts.schedules = try varint()
     }
 }

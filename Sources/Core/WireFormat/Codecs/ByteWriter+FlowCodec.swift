@@ -174,7 +174,8 @@ extension ByteReader {
     }
 
     mutating func groupRule() throws(WireError) -> GroupRule {
-        let (flags, pattern) = (try flags(known: 0b1111), try name())
+        let flags = try flags(known: 0b1111)
+        let pattern = try name()
         var policy = GroupPolicy()
         if flags.has(0) { policy.running = Int(try signedVarint()) }
         if flags.has(1) { policy.weight = Int(try signedVarint()) }
@@ -204,10 +205,14 @@ extension ByteReader {
     }
 
     mutating func schedule() throws(WireError) -> Schedule {
-        let (name, timing) = (try name(), try timing())
-        let (overlap, catchUp): (Schedule.Overlap, Schedule.CatchUp) = (try tag("overlap rule"), try tag("catch-up rule"))
+        let name = try name()
+        let timing = try timing()
+        let overlap: Schedule.Overlap = try tag("overlap rule")
+        let catchUp: Schedule.CatchUp = try tag("catch-up rule")
         let jitter = try varint()
-        var schedule = Schedule(name, timing, job: try newJob(), overlap: overlap, catchUp: catchUp)
+        let job = try newJob()
+        guard job.chosenConflict != .same else { throw WireError("a field for the usual conflict of keys") }
+        var schedule = Schedule(name, timing, job: job, overlap: overlap, catchUp: catchUp)
         schedule.jitterMilliseconds = jitter
         return schedule
     }

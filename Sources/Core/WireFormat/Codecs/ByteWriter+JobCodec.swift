@@ -36,8 +36,8 @@ extension ByteWriter {
             | flag(job.delayMilliseconds != nil, 3) | flag(job.expiresAfterMilliseconds != nil, 4)
             | flag(job.leaseMilliseconds != nil, 5) | flag(job.failureLimit != nil, 6) | flag(job.lostClaimLimit != nil, 7)
             | flag(!job.tags.isEmpty, 8) | flag(job.traceparent != nil, 9) | flag(job.keyUntil != .ended, 10)
-            | flag(job.keyMilliseconds != nil, 11) | flag(job.onConflict != .same, 12) | flag(job.extras != nil, 13)
-            | flag(job.isFailureLimitDefault, 14)
+            | flag(job.keyMilliseconds != nil, 11) | flag(job.namesConflict, 12) | flag(job.extras != nil, 13)
+            | flag(job.isFailureLimitDefault, 14) | flag(job.earlierRun != nil, 16)
     }
 
     private mutating func postOptions(_ job: PostOptions.Values) {
@@ -53,8 +53,9 @@ extension ByteWriter {
         if let value = job.traceparent { string(value) }
         if job.keyUntil != .ended { keyEnd(job.keyUntil) }
         if let value = job.keyMilliseconds { varint(value) }
-        if job.onConflict != .same { u8(job.onConflict.rawValue) }
+        if job.namesConflict { u8(job.onConflict.rawValue) }
         if let value = job.extras { jobExtras(value, isPosted: true) }
+        if let value = job.earlierRun { earlierRun(value) }
     }
 
     /// Only for keys that are held until the job is claimed, or until a certain time.
@@ -201,7 +202,7 @@ extension ByteReader {
 
     /// `mayHaveHook`: false within a hook, which bounds the recursion.
     mutating func newJob(mayHaveHook: Bool = true) throws(WireError) -> NewJob {
-        let flags = try flags(known: 0x7fff)
+        let flags = try flags(known: mayHaveHook ? 0x1_7fff : 0x7fff)
         let priority = try priority()
         guard flags != 0 else { return NewJob(id: try jobID(), name: try name(), details: try byteString(), priority: priority) }
         var job = NewJob(id: try jobID(), name: try name(), details: try byteString(), priority: priority)
@@ -228,10 +229,12 @@ extension ByteReader {
         if flags.has(11) { job.keyMilliseconds = try varint() }
         if flags.has(12) {
             job.onConflict = try tag("conflict of keys")
-            guard job.onConflict != .same else { throw WireError("a field for the usual conflict of keys") }
+            job.isSameExplicit = job.onConflict == .same
+            guard job.namesConflict else { throw WireError("a field for the usual conflict of keys") }
         }
         if flags.has(13) { job.extras = try jobExtras(isPosted: true, mayHaveHook: mayHaveHook) }
         job.isFailureLimitDefault = flags.has(14)
+        if flags.has(16) { job.earlierRun = try earlierRun() }
         return PostOptions(job)
     }
 
@@ -276,7 +279,9 @@ extension ByteReader {
             state: state, lastModified: lastModified, owner: owner, fence: fence, leaseUntil: leaseUntil, claims: claims,
             failures: failures, rare: try flags & Self.rareFlags == 0 ? nil : rareFields(flags))
         // Bit 23 is not among the known ones, so that only answers can have it.
-        (job.isPartial, job.isGone, job.mayBeOutdated) = (flags.has(11), flags.has(21), flags.has(23))
+        job.isPartial = flags.has(11)
+        job.isGone = flags.has(21)
+        job.mayBeOutdated = flags.has(23)
         guard job.isPartial || !job.isGone else { throw WireError("a whole job that is gone") }
         job.hasClaimStart = flags.has(27)
         job.ownerSeesRaces = flags.has(25)

@@ -20,7 +20,8 @@ extension ByteReader {
         guard count > 0 else { throw WireError("an empty list of lost ranges") }
         var ranges: [LostRange] = []
         for _ in 0..<count {
-            let (first, last) = (try varint(), try varint())
+            let first = try varint()
+            let last = try varint()
             guard first <= last, last < .max else { throw WireError("\(first) to \(last) is no range of positions") }
             ranges.append(LostRange(first..<last + 1))
         }

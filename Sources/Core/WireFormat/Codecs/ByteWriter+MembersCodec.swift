@@ -65,7 +65,9 @@ extension ByteReader {
         for _ in 0..<(try count(minimumSize: 5, maximum: AnswerBounds.members)) {
             let flags = try flags(known: 0b111)
             var node = MembershipStatus.Node(id: try varint(), clientAddress: try string(), role: try tag("member's role"))
-            (node.isWanted, node.isConnected, node.durable) = (flags.has(0), flags.has(1), try varint())
+            node.isWanted = flags.has(0)
+            node.isConnected = flags.has(1)
+            node.durable = try varint()
             if flags.has(2) { node.silence = try varint() }
             status.nodes.append(node)
         }

@@ -22,6 +22,15 @@ extension ByteWriter {
         varint(job.position)
     }
 
+    mutating func earlierRun(_ run: EarlierRun) {
+        varint(flag(run.hasOtherContent, 0) | flag(run.completion != nil, 1))
+        varint(run.position)
+        guard let completion = run.completion else { return }
+        timestamp(completion.createdOn)
+        timestamp(completion.completedOn)
+        varint(UInt64(completion.resultBytes))
+    }
+
     package mutating func part(_ part: BatchPart) {
         varint(part.series)
         varint(part.number)
@@ -42,14 +51,27 @@ extension ByteReader {
         if flags.has(0) { parents.poster = try parent() }
         guard flags.has(1) else { return parents }
         var batch = BatchRange(group: try name())
-        (batch.series, batch.after, batch.restoredAt) = (try varint(), try varint(), try varint())
-        (batch.through, batch.isUncertain) = (try flags.has(2) ? varint() : nil, flags.has(3))
+        batch.series = try varint()
+        batch.after = try varint()
+        batch.restoredAt = try varint()
+        batch.through = try flags.has(2) ? varint() : nil
+        batch.isUncertain = flags.has(3)
         parents.batch = batch
         return parents
     }
 
     private mutating func parent() throws(WireError) -> JobExtras.Dependency {
         JobExtras.Dependency(id: try jobID(), position: try varint())
+    }
+
+    mutating func earlierRun() throws(WireError) -> EarlierRun {
+        let flags = try flags(known: 0b11)
+        let position = try varint()
+        var completion: EarlierRun.Completion?
+        if flags.has(1) {
+            completion = .init(createdOn: try timestamp(), completedOn: try timestamp(), resultBytes: try varint32())
+        }
+        return EarlierRun(position: position, hasOtherContent: flags.has(0), completion: completion)
     }
 
     package mutating func part() throws(WireError) -> BatchPart { BatchPart(series: try varint(), number: try varint()) }

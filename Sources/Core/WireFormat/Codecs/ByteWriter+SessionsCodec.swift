@@ -40,6 +40,13 @@ extension ByteWriter {
 }
 
 extension ByteReader {
+    /// The hash of a principal, which is left out if it is 0.
+    package mutating func principal() throws(WireError) -> UInt64 {
+        let principal = try u64()
+        guard principal != 0 else { throw WireError("a field for no principal") }
+        return principal
+    }
+
     /// The size of the smallest session in bytes: flags, number, a length and three numbers.
     private static let smallestSession = 6
     /// The size of the smallest entity in bytes: flags, three lengths, a number, a length and a time.

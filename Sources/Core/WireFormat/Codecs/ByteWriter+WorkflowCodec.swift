@@ -1,17 +1,20 @@
-import BoardRules
+package import BoardRules
 
 // The encoding of what workflows add to jobs. See `Docs/Formats/Workflows.md`.
 
 extension ByteWriter {
     mutating func workflow(_ workflow: JobWorkflow) {
         let values = workflow.values
+        let origins = values.origins
         varint(
             flag(values.hook != nil, 0) | flag(values.hookJob != nil, 1) | flag(!values.steps.isEmpty, 2)
                 | flag(!values.inbox.isEmpty, 3) | flag(values.suspension != nil, 4) | flag(values.caller != nil, 5)
                 | flag(values.hasWaited, 6) | flag(values.omitted > 0, 7) | flag(values.rank > 0, 8)
-                | flag(values.needsRaces, 9) | flag(values.overcome != Setbacks(), 10) | flag(values.cancelledRun != nil, 11)
+                | flag(values.needsRaces, 9) | flag(values.countsAtLastStep != FailureCounts(), 10)
+                | flag(values.cancelledRun != nil, 11)
                 | flag(values.lostSignals > 0, 12) | flag(values.undone != nil, 13) | values.errorRecording.flags
-                | flag(!values.hookJobs.earlier.isEmpty, 17) | flag(values.hookJobs.getLateResults, 18))
+                | flag(!values.hookJobs.earlier.isEmpty, 17) | flag(values.hookJobs.getLateResults, 18)
+                | values.flagsOfFormatSeven(hasOrigins: !origins.isEmpty))
         if let hook = values.hook { newJob(hook) }
         if let id = values.hookJob { jobID(id) }
         if !values.steps.isEmpty { varint(UInt64(values.steps.count)) }
@@ -32,8 +35,8 @@ extension ByteWriter {
         // What format 5 adds comes last, also to steps, so that older clients can skip it.
         for value in values.steps { rest(of: value) }
         if values.rank > 0 { u8(values.rank) }
-        if values.overcome != Setbacks() {
-            for count in [values.overcome.failures, values.overcome.lostClaims] { varint(UInt64(count)) }
+        if values.countsAtLastStep != FailureCounts() {
+            for count in [values.countsAtLastStep.failures, values.countsAtLastStep.lostClaims] { varint(UInt64(count)) }
         }
         if let run = values.cancelledRun { cancelledRun(run) }
         if values.lostSignals > 0 { varint(UInt64(values.lostSignals)) }
@@ -47,10 +50,12 @@ extension ByteWriter {
         for value in values.undone ?? [] { attemptFields(of: value) }
         if !values.hookJobs.earlier.isEmpty { varint(UInt64(values.hookJobs.earlier.count)) }
         for id in values.hookJobs.earlier { jobID(id) }
-        guard let hold = values.errorRecording.hold else { return }
-        string(hold.reason)
-        timestamp(hold.since)
-        varint(UInt64(hold.count))
+        if let hold = values.errorRecording.hold {
+            string(hold.reason)
+            timestamp(hold.since)
+            varint(UInt64(hold.count))
+        }
+        fieldsOfFormatSeven(values, origins)
     }
 
     private mutating func attemptFields(of step: JobStep) {
@@ -59,7 +64,7 @@ extension ByteWriter {
     }
 
     private mutating func cancelledRun(_ run: CancelledRun) {
-        varint(flag(run.hookJob != nil, 0) | flag(run.holdsRestore, 1) | flag(run.isReset, 2))
+        varint(flag(run.hookJob != nil, 0) | flag(run.delaysRestore, 1) | flag(run.isReset, 2))
         string(run.owner)
         varint(run.fence)
         timestamp(run.until)
@@ -97,7 +102,7 @@ extension ByteWriter {
         for offset in suspension.awaited { varint(UInt64(offset)) }
     }
 
-    mutating func link(_ link: JobLink) {
+    package mutating func link(_ link: JobLink) {
         string(link.board)
         jobID(link.id)
         varint(link.position)
@@ -107,7 +112,7 @@ extension ByteWriter {
 extension ByteReader {
     /// `isPosted`: it belongs to a post, which can only have a hook.
     mutating func workflow(isPosted: Bool) throws(WireError) -> JobWorkflow? {
-        let flags = try flags(known: isPosted ? 0b11 : 0x7_ffff)
+        let flags = try flags(known: isPosted ? 0b11 : 0x7f_ffff)
         var values = JobWorkflow.Values()
         if flags.has(0) { values.hook = try newJob(mayHaveHook: false) }
         if flags.has(1) { values.hookJob = try jobID() }
@@ -130,6 +135,7 @@ extension ByteReader {
         }
         values.hookJobs.getLateResults = flags.has(18)
         values.errorRecording = try errorRecording(flags)
+        try fieldsOfFormatSeven(flags, &values)
         guard flags != 0, flags.has(2) != values.steps.isEmpty, flags.has(3) != values.inbox.isEmpty,
             flags.has(7) == (values.omitted > 0), flags.has(17) != values.hookJobs.earlier.isEmpty,
             flags.has(17) || !flags.has(18)
@@ -142,10 +148,10 @@ extension ByteReader {
     private mutating func fieldsOfFormatFive(_ flags: UInt64, _ values: inout JobWorkflow.Values) throws(WireError) {
         if flags.has(8) { values.rank = try u8() }
         values.needsRaces = flags.has(9)
-        if flags.has(10) { values.overcome = Setbacks(failures: try varint32(), lostClaims: try varint32()) }
+        if flags.has(10) { values.countsAtLastStep = FailureCounts(failures: try varint32(), lostClaims: try varint32()) }
         if flags.has(11) { values.cancelledRun = try cancelledRun() }
         if flags.has(12) { values.lostSignals = try varint32() }
-        guard flags.has(8) == (values.rank > 0), flags.has(10) == (values.overcome != Setbacks()),
+        guard flags.has(8) == (values.rank > 0), flags.has(10) == (values.countsAtLastStep != FailureCounts()),
             flags.has(12) == (values.lostSignals > 0)
         else { throw WireError("a field for no rank, no failures or no lost signals") }
     }
@@ -163,7 +169,9 @@ extension ByteReader {
     private mutating func cancelledRun() throws(WireError) -> CancelledRun {
         let flags = try flags(known: 0b111)
         var run = CancelledRun(owner: try name(), fence: try varint(), until: try timestamp())
-        (run.hookJob, run.holdsRestore, run.isReset) = (try flags.has(0) ? jobID() : nil, flags.has(1), flags.has(2))
+        run.hookJob = try flags.has(0) ? jobID() : nil
+        run.delaysRestore = flags.has(1)
+        run.isReset = flags.has(2)
         return run
     }
 
@@ -206,12 +214,17 @@ extension ByteReader {
 
     private mutating func step(_ flags: UInt64) throws(WireError) -> JobStep {
         guard !flags.has(2) || !flags.has(3) else { throw WireError("a step with a signal and a child") }
-        let (kind, state): (JobStep.Kind, JobStep.State) = (try tag("kind of step"), try tag("state of a step"))
-        let (name, value) = (try name(), try byteString())
+        let kind: JobStep.Kind = try tag("kind of step")
+        let state: JobStep.State = try tag("state of a step")
+        let name = try name()
+        let value = try byteString()
         var step = JobStep(name, kind, startedOn: try timestamp())
         guard flags.has(5) ? state == .timedOut : state != .withdrawn else { throw WireError("a step with two states") }
-        (step.state, step.value) = (flags.has(5) ? .withdrawn : state, value)
-        (step.isReferenced, step.isUnhandled, step.isLate) = (flags.has(4), flags.has(6), flags.has(10))
+        step.state = flags.has(5) ? .withdrawn : state
+        step.value = value
+        step.isReferenced = flags.has(4)
+        step.isUnhandled = flags.has(6)
+        step.isLate = flags.has(10)
         if flags.has(0) { step.endedOn = try timestamp() }
         if flags.has(1) { step.until = try timestamp() }
         guard flags.has(0) == (step.endedOn != nil), flags.has(1) == (step.until != nil) else {
@@ -223,13 +236,14 @@ extension ByteReader {
     }
 
     private mutating func suspension() throws(WireError) -> JobSuspension {
-        let (since, first) = (try timestamp(), try step(flags(known: 0b1_1111)))
+        let since = try timestamp()
+        let first = try step(flags(known: 0b1_1111))
         var suspension = JobSuspension(since: since, step: first, count: try number(), needsAll: try bool())
         for _ in 0..<(try count(minimumSize: 1, maximum: AnswerBounds.steps)) { suspension.awaited.append(try number()) }
         return suspension
     }
 
-    mutating func link() throws(WireError) -> JobLink {
+    package mutating func link() throws(WireError) -> JobLink {
         JobLink(board: try name(), id: try jobID(), position: try varint())
     }
 }

@@ -31,6 +31,8 @@ extension ClientCodec {
         case caller = 80
         case backup = 90
         case flow = 100
+        case follow = 110
+        case waitForAnswer = 111
     }
 
     /// Appends a request's whole frame.
@@ -45,8 +47,7 @@ extension ClientCodec {
         let frame = writer.beginFrame()
         writer.u8(tag(request).rawValue)
         writer.varint(number)
-        writer.varint(flag(caller != nil, callerField))
-        if let caller { writer.caller(caller) }
+        RequestEnvelope(of: request, for: caller).append(to: &writer)
         switch request {
         case .session(let local, let token, let ttlMilliseconds, let resumed):
             writer.varint(flag(resumed, 0))
@@ -68,6 +69,12 @@ extension ClientCodec {
         case .waitForEnd(let board, let job, let milliseconds):
             writer.string(board)
             writer.jobID(job)
+            writer.varint(UInt64(milliseconds))
+        case .follow(let query, let milliseconds):
+            writer.outputQuery(query)
+            writer.varint(UInt64(milliseconds))
+        case .waitForAnswer(let board, let request, let milliseconds):
+            for text in [board, request] { writer.string(text) }
             writer.varint(UInt64(milliseconds))
         case .watch(let board, let cursor, let filter):
             writer.varint(flag(board != nil, 0) | flag(cursor != nil, 1) | flag(!filter.isEmpty, 2))
@@ -105,8 +112,10 @@ extension ClientCodec {
         var reader = ByteReader(body)
         let tag: Tag = try reader.tag("request")
         let number = try reader.varint()
-        caller = try readEnvelope(&reader)
-        let request = try decodeRequest(tag, &reader)
+        let envelope = try RequestEnvelope(from: &reader)
+        caller = envelope.caller
+        var request = try decodeRequest(tag, &reader)
+        envelope.complete(&request)
         try reader.finish()
         return (number, request)
     }
@@ -117,23 +126,6 @@ extension ClientCodec {
         var reader = ByteReader(body)
         _ = try reader.u8()
         return try reader.varint()
-    }
-
-    /// The bits of the envelope's flags whose fields are a length and bytes, and may be skipped. All others must be understood.
-    private static let optionalFields = 8...15 as ClosedRange<UInt64>
-
-    private static var callerField: UInt64 { 0 }
-
-    /// Reads the fields that any request may have: flags, then a field for each bit that is set, in order.
-    private static func readEnvelope(_ reader: inout ByteReader) throws(WireError) -> Caller? {
-        let flags = try reader.varint()
-        guard flags != 0 else { return nil }
-        let caller = try flags.has(callerField) ? reader.caller() : nil
-        for bit in 1..<64 as Range<UInt64> where flags.has(bit) {
-            guard optionalFields.contains(bit) else { throw .newer("unknown field \(bit) of the request's envelope") }
-            _ = try reader.byteString()
-        }
-        return caller
     }
 
     private static func tag(_ request: Request) -> Tag {
@@ -161,6 +153,8 @@ extension ClientCodec {
         case .read(.flow, _): .flow
         case .waitForClaimable: .waitForClaimable
         case .waitForEnd: .waitForEnd
+        case .follow: .follow
+        case .waitForAnswer: .waitForAnswer
         case .watch: .watch
         case .heartbeat: .heartbeat
         case .transferLeadership: .transferLeadership
@@ -195,6 +189,9 @@ extension ClientCodec {
             return .waitForClaimable(board: try reader.name(), milliseconds: try reader.varint32())
         case .waitForEnd:
             return .waitForEnd(board: try reader.name(), job: try reader.jobID(), milliseconds: try reader.varint32())
+        case .follow: return .follow(try reader.outputQuery(), milliseconds: try reader.varint32())
+        case .waitForAnswer:
+            return .waitForAnswer(board: try reader.name(), request: try reader.name(), milliseconds: try reader.varint32())
         case .watch:
             let flags = try reader.flags(known: 0b111)
             let board = try flags.has(0) ? reader.name() : nil
@@ -302,7 +299,7 @@ extension ClientCodec {
         case .digest:
             return .digest
         case .session, .write, .waitForClaimable, .waitForEnd, .watch, .heartbeat, .transferLeadership, .raiseFormat,
-            .changeMembers, .cancel:
+            .changeMembers, .cancel, .follow, .waitForAnswer:
             fatalError("request tag \(tag) is not a query")
         }
     }
@@ -319,10 +316,12 @@ extension ClientCodec {
 
     private static func decodeJobsQuery(_ reader: inout ByteReader) throws(WireError) -> JobsQuery {
         let flags = try reader.flags(known: 0b1111)
-        let (board, limit) = (try reader.name(), Int(try reader.varint32()))
+        let board = try reader.name()
+        let limit = Int(try reader.varint32())
         let cursor = try flags.has(0) ? JobsQuery.Cursor(text: reader.string(maximum: RequestBounds.cursorBytes)) : nil
         var query = JobsQuery(board: board, filter: try reader.filter(), limit: limit, cursor: cursor)
-        (query.isNewestFirst, query.isStored) = (flags.has(1), flags.has(3))
+        query.isNewestFirst = flags.has(1)
+        query.isStored = flags.has(3)
         query.shortID = try flags.has(2) ? reader.varint32() : nil
         return query
     }

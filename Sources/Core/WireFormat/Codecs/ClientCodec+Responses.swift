@@ -40,6 +40,8 @@ extension ClientCodec {
         case caller = 80
         case backup = 90
         case flow = 100
+        case output = 110
+        case request = 111
     }
 
     /// Appends a response's whole frame.
@@ -91,6 +93,8 @@ extension ClientCodec {
         case .caller(let grant): writer.grant(grant)
         case .backup(let piece): writer.byteString(piece)
         case .flow(let answer): writer.flowAnswer(answer)
+        case .output(let page): writer.outputPage(page)
+        case .request(let status): writer.requestStatus(status)
         case .ready(let ready): writer.bool(ready)
         case .watching(let cursor): writer.string(cursor.text)
         case .events(let batch): writer.events(batch)
@@ -152,6 +156,8 @@ extension ClientCodec {
         case .caller: .caller
         case .backup: .backup
         case .flow: .flow
+        case .output: .output
+        case .request: .request
         case .ready: .ready
         case .watching: .watching
         case .events: .events
@@ -195,6 +201,8 @@ extension ClientCodec {
         case .caller: return .caller(try reader.grant())
         case .backup: return .backup(try reader.byteString())
         case .flow: return .flow(try reader.flowAnswer())
+        case .output: return .output(try reader.outputPage())
+        case .request: return .request(try reader.requestStatus())
         case .ready: return .ready(try reader.bool())
         case .watching: return .watching(after: JobEvent.Cursor(text: try reader.string()))
         case .events: return .events(try reader.events())
@@ -239,7 +247,8 @@ extension ClientCodec {
     }
 
     private static func decodeAlive(_ reader: inout ByteReader) throws(WireError) -> Response {
-        let (session, milliseconds) = (try reader.varint(), try reader.varint32())
+        let session = try reader.varint()
+        let milliseconds = try reader.varint32()
         var fences: [UInt64] = []
         for _ in 0..<(try reader.count(minimumSize: 1, maximum: AnswerBounds.sessionClaims)) {
             fences.append(try reader.varint())

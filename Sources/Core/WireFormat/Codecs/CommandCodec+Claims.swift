@@ -56,7 +56,8 @@ extension CommandCodec {
         }
         if flags.has(2) { claim.name = try reader.name() }
         if flags.has(3) { claim.session = try reader.sessionKey() }
-        (claim.stepSupport, claim.minRank) = (try stepSupport(in: flags, 4, 6, 10), UInt8(flags >> 7 & 3))
+        claim.stepSupport = try stepSupport(in: flags, 4, 6, 10)
+        claim.minRank = UInt8(flags >> 7 & 3)
         claim.prefersRanks = flags.has(9)
         guard flags.has(5) else { return claim }
         for _ in 0..<(try reader.count(minimumSize: 1, maximum: RequestBounds.claimNames)) {

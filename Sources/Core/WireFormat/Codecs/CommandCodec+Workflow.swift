@@ -20,12 +20,17 @@ extension CommandCodec {
         case .continueWith: .continueWith
         case .windUp: .windUp
         case .atMostOnce: .extend
+        case .send: .send
+        case .emit: .emit
         }
     }
 
     static func append(_ command: WorkflowCommand, to writer: inout ByteWriter) {
         switch command {
+        case .send(let want): append(want, to: &writer)
+        case .emit(let want): append(want, to: &writer)
         case .record(let want):
+            let hasAnswers = want.steps.contains { $0.answer != nil }
             let hasDigests = want.steps.contains { $0.digest != 0 }
             let hasDurations = want.steps.contains { $0.runMilliseconds != 0 }
             let attemptFlags =
@@ -33,7 +38,7 @@ extension CommandCodec {
             let flags =
                 flag(want.childBoard != nil, 1) | flag(want.wait != nil, 2) | flag(want.wait?.needsAll == true, 3)
                 | flag(want.isRace, 4) | flag(hasDigests, 5) | flag(!want.unhandled.isEmpty, 6)
-            append(want.claim, flags | attemptFlags, to: &writer)
+            append(want.claim, flags | attemptFlags | flag(hasAnswers, 11) | flag(!want.unread.isEmpty, 12), to: &writer)
             if let board = want.childBoard { writer.string(board) }
             append(want.steps, to: &writer)
             if let wait = want.wait { append(names: wait.names, to: &writer) }
@@ -42,6 +47,8 @@ extension CommandCodec {
             if hasDurations { for step in want.steps { writer.varint(UInt64(step.runMilliseconds)) } }
             if !want.handled.isEmpty { append(names: want.handled, to: &writer) }
             if let reason = want.hold { writer.string(reason) }
+            if hasAnswers { for step in want.steps { writer.answer(step.answer) } }
+            if !want.unread.isEmpty { append(names: want.unread, to: &writer) }
         case .continueWith(let claim, let details, let unread, let recordsErrors):
             append(claim, flag(recordsErrors, 1), to: &writer)
             writer.byteString(details)
@@ -127,13 +134,14 @@ extension CommandCodec {
     }
 
     static func decodeRecord(_ reader: inout ByteReader) throws(WireError) -> WorkflowCommand {
-        let flags = try reader.flags(known: 0b111_1111_1111)
+        let flags = try reader.flags(known: 0x1fff)
         let claim = try decodeCredential(flags, &reader)
         var want = StepRequest(claim, steps: [], childBoard: try flags.has(1) ? reader.name() : nil)
         guard flags.has(1) == (want.childBoard != nil), flags.has(2) || !flags.has(3) else {
             throw WireError("a field for the job's own board, or for no wait")
         }
-        (want.steps, want.isRace) = (try decodeSteps(&reader), flags.has(4))
+        want.steps = try decodeSteps(&reader)
+        want.isRace = flags.has(4)
         if flags.has(2) { want.wait = StepWait(try decodeNames(&reader), needsAll: flags.has(3)) }
         for offset in want.steps.indices where flags.has(5) { want.steps[offset].digest = try reader.varint() }
         if flags.has(6) { want.unhandled = try decodeNames(&reader) }
@@ -146,6 +154,11 @@ extension CommandCodec {
         if flags.has(10) { want.hold = try reader.string() }
         guard flags.has(8) == want.steps.contains(where: { $0.runMilliseconds != 0 }), flags.has(9) != want.handled.isEmpty else {
             throw WireError("a field for no durations, or for no handled steps")
+        }
+        for offset in want.steps.indices where flags.has(11) { want.steps[offset].answer = try reader.answer() }
+        if flags.has(12) { want.unread = try decodeNames(&reader) }
+        guard flags.has(11) == want.steps.contains(where: { $0.answer != nil }), flags.has(12) != want.unread.isEmpty else {
+            throw WireError("a field for no answers, or for no unread signals")
         }
         return .record(want)
     }
@@ -207,7 +220,8 @@ extension CommandCodec {
     static func decodeRestore(_ reader: inout ByteReader) throws(WireError) -> WorkflowCommand {
         let flags = try reader.flags(known: 0b111)
         guard !flags.has(1) || !flags.has(2) else { throw WireError("a restore both afresh and from a step") }
-        let (board, job) = (try reader.name(), try reader.jobID())
+        let board = try reader.name()
+        let job = try reader.jobID()
         let reset: StepReset = try flags.has(2) ? .fromStep(reader.name()) : flags.has(1) ? .afresh : .keepSteps
         return .restore(board: board, job: job, reset, revives: flags.has(0))
     }

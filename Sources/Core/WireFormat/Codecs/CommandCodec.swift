@@ -27,6 +27,8 @@ package enum CommandCodec {
         case restoreSteps = 18
         case continueWith = 19
         case windUp = 23
+        case send = 25
+        case emit = 26
         case pause = 30
         case resume = 31
         case configure = 32
@@ -37,6 +39,7 @@ package enum CommandCodec {
         case openOwningSession = 20
         case closeOwningSession = 21
         case register = 22
+        case openOwningSessionOfPrincipal = 24
         /// Only leaders propose it.
         case expireSession = 140
         case stepBulk = 141
@@ -151,10 +154,11 @@ package enum CommandCodec {
             writer.string(board)
             writer.jobID(job)
             writer.string(reason)
-        case .openOwningSession(let key, let who, let ttlMilliseconds):
+        case .openOwningSession(let key, let who, let ttlMilliseconds, let principal):
             writer.sessionKey(key)
             writer.string(who)
             writer.varint(UInt64(ttlMilliseconds))
+            if principal != 0 { writer.u64(principal) }
         case .closeOwningSession(let key): writer.sessionKey(key)
         case .register(let entity, let key):
             writer.sessionKey(key)
@@ -225,7 +229,7 @@ package enum CommandCodec {
         case .resume: .resume
         case .configure: .configure
         case .release: .release
-        case .openOwningSession: .openOwningSession
+        case .openOwningSession(_, _, _, let principal): principal == 0 ? .openOwningSession : .openOwningSessionOfPrincipal
         case .closeOwningSession: .closeOwningSession
         case .register: .register
         case .expireSession: .expireSession
@@ -302,7 +306,8 @@ package enum CommandCodec {
             return .pause(try decodePause(&reader))
         case .resume:
             let flags = try reader.flags(known: 0b1)
-            let (board, flow) = (try reader.name(), try reader.flow())
+            let board = try reader.name()
+            let flow = try reader.flow()
             return .resume(board: board, name: try flags.has(0) ? reader.name() : nil, flow)
         case .configure:
             let flags = try reader.flags(known: 0b1)
@@ -312,8 +317,10 @@ package enum CommandCodec {
             return .release(
                 board: try reader.name(), job: try reader.jobID(),
                 reason: try reader.string(maximum: RequestBounds.failureBytes), toTrash: flags.has(0))
-        case .openOwningSession:
-            return .openOwningSession(try reader.sessionKey(), who: try reader.name(), ttlMilliseconds: try reader.varint32())
+        case .openOwningSession, .openOwningSessionOfPrincipal:
+            return .openOwningSession(
+                try reader.sessionKey(), who: try reader.name(), ttlMilliseconds: try reader.varint32(),
+                principal: try tag == .openOwningSession ? 0 : reader.principal())
         case .closeOwningSession: return .closeOwningSession(try reader.sessionKey())
         case .register:
             let key = try reader.sessionKey()
@@ -325,6 +332,8 @@ package enum CommandCodec {
         case .flow: return try reader.flowCommand()
         case .record: return .workflow(try decodeRecord(&reader))
         case .signal: return .workflow(try decodeSignal(&reader))
+        case .send: return .workflow(.send(try decodeSend(&reader)))
+        case .emit: return .workflow(.emit(try decodeEmit(&reader)))
         case .continueWith: return .workflow(try decodeContinue(&reader))
         case .windUp: return .workflow(try decodeWindUp(&reader))
         case .restoreSteps: return .workflow(try decodeRestore(&reader))

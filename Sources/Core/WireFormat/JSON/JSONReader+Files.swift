@@ -10,7 +10,8 @@ extension JSONReader {
         do {
             return try parse(text, deepest: deepest)
         } catch {
-            let (offset, start) = (min(error.offset, text.count), origin ?? (line: 1, column: 1))
+            let offset = min(error.offset, text.count)
+            let start = origin ?? (line: 1, column: 1)
             let lines = text[..<offset].split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
             // Continuation bytes of UTF-8 take no column.
             let column = (lines.last?.count { $0 & 0xc0 != 0x80 } ?? 0) + (lines.count == 1 ? start.column : 1)
@@ -37,7 +38,10 @@ extension JSONReader {
 
     /// Replaces comments (`//`, `#` and `/* */`) and commas before a closing bracket with spaces, so that nothing else moves.
     package static func withoutComments(_ text: [UInt8]) -> [UInt8] {
-        var (text, offset, comma, previous) = (text, 0, Int?.none, UInt8(0))
+        var text = text
+        var offset = 0
+        var comma = Int?.none
+        var previous = UInt8(0)
         func blank(through end: Int) {
             for index in offset..<end where text[index] != UInt8(ascii: "\n") { text[index] = UInt8(ascii: " ") }
             offset = end
@@ -52,17 +56,12 @@ extension JSONReader {
             } else {
                 if let comma, "}]".utf8.contains(byte) { text[comma] = UInt8(ascii: " ") }
                 if byte > 0x20 {
-                    (comma, previous) = (byte == UInt8(ascii: ",") && !"{[".utf8.contains(previous) ? offset : nil, byte)
+                    comma = byte == UInt8(ascii: ",") && !"{[".utf8.contains(previous) ? offset : nil
+                    previous = byte
                 }
-                offset = byte == UInt8(ascii: "\"") ? endOfString(at: offset, in: text) : offset + 1
+                offset = byte == UInt8(ascii: "\"") ? JSONWalk.endOfString(at: offset, in: text) : offset + 1
             }
         }
         return text
-    }
-
-    private static func endOfString(at start: Int, in text: [UInt8]) -> Int {
-        var offset = start + 1
-        while offset < text.count, text[offset] != UInt8(ascii: "\"") { offset += text[offset] == UInt8(ascii: "\\") ? 2 : 1 }
-        return offset + 1
     }
 }

@@ -1,4 +1,4 @@
-import BoardRules
+package import BoardRules
 
 /// Writes JSON text (RFC 8259) without white space, and adds the commas.
 ///
@@ -9,6 +9,8 @@ package struct JSONWriter: Sendable {
     private var needsComma = false
     /// `raw` leaves line breaks as they are: for a standalone document rather than JSON lines.
     private let keepsLineBreaks: Bool
+    /// The day of the last time, and the offset of its text. Nearly all times of an answer have the same.
+    private var date = (day: Int64.min, offset: 0)
 
     package init(keepsLineBreaks: Bool = false, capacity: Int = 0) {
         if capacity > 0 { bytes.reserveCapacity(capacity) }
@@ -43,10 +45,39 @@ package struct JSONWriter: Sendable {
         needsComma = false
     }
 
+    /// Text that goes before a value, or ends an object, exactly as it is: the caller writes the commas.
+    package mutating func verbatim(_ text: StaticString) {
+        append(text)
+        needsComma = false
+    }
+
+    /// Takes back the end of the last object, so that it can get more fields.
+    package mutating func reopenObject() { bytes.removeLast() }
+
     package mutating func null() { plain("null") }
     package mutating func bool(_ value: Bool) { plain(value ? "true" : "false") }
-    package mutating func number(_ value: UInt64) { plain(String(value)) }
-    package mutating func number(_ value: Int64) { plain(String(value)) }
+
+    package mutating func number(_ value: UInt64) {
+        separate()
+        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 20) { text in
+            var rest = value
+            var start = 20
+            repeat {
+                start -= 1
+                text[start] = UInt8(ascii: "0") + UInt8(rest % 10)
+                rest /= 10
+            } while rest > 0
+            bytes.append(contentsOf: UnsafeBufferPointer(rebasing: text[start..<20]))
+        }
+    }
+
+    package mutating func number(_ value: Int64) {
+        if value < 0 {
+            separate()
+            verbatim("-")
+        }
+        number(value.magnitude)
+    }
 
     /// A string, escaped where RFC 8259, section 7, demands it.
     package mutating func string(_ value: String) {
@@ -57,12 +88,47 @@ package struct JSONWriter: Sendable {
         bytes.append(UInt8(ascii: "\""))
     }
 
+    package mutating func uuid(_ id: JobID) {
+        fill(#""00000000-0000-0000-0000-000000000000""#) { text, start in
+            let hex: StaticString = "0123456789abcdef"
+            func put(_ value: UInt64, _ range: Range<Int>) {
+                var rest = value
+                for offset in range.reversed() {
+                    text[start &+ offset] = hex.utf8Start[Int(rest & 15)]
+                    rest &>>= 4
+                }
+            }
+            put(id.high >> 32, 1..<9)
+            put(id.high >> 16, 10..<14)
+            put(id.high, 15..<19)
+            put(id.low >> 48, 20..<24)
+            put(id.low, 25..<37)
+        }
+    }
+
     /// A time as an RFC 3339 string.
-    mutating func time(_ value: JobTimestamp) {
-        separate()
-        bytes.append(UInt8(ascii: "\""))
-        value.appendRFC3339(to: &bytes)
-        bytes.append(UInt8(ascii: "\""))
+    package mutating func time(_ value: JobTimestamp) {
+        let (day, ofDay) = value.milliseconds.quotientAndRemainder(dividingBy: 86_400_000)
+        let isUsual = value.milliseconds >= 0 && value <= BoardLimits.lastMoment
+        guard isUsual, day == date.day else {
+            plain("\"")
+            if isUsual { date = (day, bytes.count) }
+            value.appendRFC3339(to: &bytes)
+            return append("\"")
+        }
+        let earlier = date.offset
+        fill(#""0000-00-00T00:00:00.000Z""#) { text, start in
+            func put(_ value: Int64, _ offset: Int) {
+                text[start + offset] += UInt8(value / 10)
+                text[start + offset + 1] += UInt8(value % 10)
+            }
+            for offset in 0..<10 { text[start &+ 1 &+ offset] = text[earlier &+ offset] }
+            put(ofDay / 3_600_000, 12)
+            put(ofDay / 60_000 % 60, 15)
+            put(ofDay / 1000 % 60, 18)
+            put(ofDay % 1000 / 10, 21)
+            text[start + 23] += UInt8(ofDay % 10)
+        }
     }
 
     /// Appends JSON text as it is; empty text becomes `null`. Line breaks, which JSON has only between tokens, become spaces so
@@ -101,10 +167,20 @@ package struct JSONWriter: Sendable {
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
 
-    private mutating func plain(_ text: String) {
+    @inline(__always)
+    private mutating func append(_ text: StaticString) { text.withUTF8Buffer { bytes.append(contentsOf: $0) } }
+
+    @inline(__always)
+    private mutating func plain(_ text: StaticString) {
         separate()
-        var text = text
-        text.withUTF8 { bytes.append(contentsOf: $0) }
+        append(text)
+    }
+
+    /// Adds a pattern, and lets `digits` change it. That gets all bytes, and the offset of the pattern.
+    @inline(__always)
+    private mutating func fill(_ pattern: StaticString, _ digits: (UnsafeMutableBufferPointer<UInt8>, Int) -> Void) {
+        plain(pattern)
+        bytes.withUnsafeMutableBufferPointer { digits($0, $0.count - pattern.utf8CodeUnitCount) }
     }
 
     private mutating func begin(_ bracket: UInt8) {
@@ -130,7 +206,7 @@ package struct JSONWriter: Sendable {
             appendEscape(byte)
             start = offset + 1
         }
-        bytes.append(contentsOf: utf8[start...])
+        bytes.append(contentsOf: UnsafeBufferPointer(rebasing: utf8[start...]))
     }
 
     private mutating func appendEscape(_ byte: UInt8) {

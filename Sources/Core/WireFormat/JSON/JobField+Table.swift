@@ -142,6 +142,10 @@ extension JobField {
             "overcome_failures", .number, "The failures before the job's last new step.",
             get: .inExtras { $0.overcomeFailures > 0 ? .number(UInt64($0.overcomeFailures)) : nil }),
         JobField(
+            "step_failures", .number,
+            "The failed attempts of its steps. They are not among failures, and count towards no limit.",
+            get: .inExtras { $0.stepFailures > 0 ? .number(UInt64($0.stepFailures)) : nil }),
+        JobField(
             "lost_signals", .number, "The signals that were still in the inbox when the job was consumed.",
             get: .inExtras { $0.lostSignals > 0 ? .number(UInt64($0.lostSignals)) : nil }),
         JobField(
@@ -169,8 +173,9 @@ extension JobField {
             "key_for_ms", .bounded(0...limits.delayMilliseconds), "How long the job holds its key; an alternative to key_until.",
             set: .uint64 { $0.keyMilliseconds = $1 }, posted: { .number($0.keyMilliseconds) }),
         JobField(
-            "on_conflict", .keyConflict, "What to do if another job holds the key.", set: .keyConflict { $0.onConflict = $1 },
-            posted: { .text($0.onConflict == .same ? nil : $0.onConflict.name) }),
+            "on_conflict", .keyConflict,
+            "What to do if another job holds the key. The default is same if that job has this name, and else refuse.",
+            set: .keyConflict { $0.onConflict = $1 }, posted: { .text($0.key == nil ? nil : $0.chosenConflict?.name) }),
         JobField(
             "delay_ms", .bounded(0...limits.delayMilliseconds), set: .uint64 { $0.delayMilliseconds = $1 },
             posted: { .number($0.delayMilliseconds) }),

@@ -8,7 +8,7 @@ extension NewJob {
     ///   - index: among the follow-ups.
     package mutating func deriveID(from consumed: JobID, fence: UInt64, index: Int) {
         guard hasGeneratedID else { return }
-        let post = Command.post(board: "", jobs: [normalized])
+        let post = Command.post(board: "", jobs: [normalized.withoutExplicitSame])
         let content = CommandCodec.encode([SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: post)])
         let digest = ContentDigest(of: Array("\(consumed) \(fence) \(index) ".utf8) + content)
         generate(JobID(derivedFrom: digest))

@@ -30,6 +30,7 @@ package enum NewJobJSON {
     ) throws(JobboardError) -> NewJob {
         guard let members = value.members else { throw invalid("a job must be an object") }
         var job = NewJob(id: id, name: name ?? "")
+        job.markIDAsMadeUp()
         for (index, member) in members.enumerated() {
             guard !members[..<index].contains(where: { $0.name == member.name }) else {
                 throw invalid("duplicate key \"\(member.name)\"")

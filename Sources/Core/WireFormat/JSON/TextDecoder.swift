@@ -86,12 +86,16 @@ package struct TextDecoder: Sendable {
             guard start + width <= bytes.count else { return nil }
             return (0..<width).reduce(0) { $0 << 8 | UInt32(bytes[start + (isBigEndian ? $1 : width - 1 - $1)]) }
         }
-        var (text, offset) = ([UInt8](), 0)
+        var text = [UInt8]()
+        var offset = 0
         while var code = unit(at: offset) {
             var length = width
             if width == 2, code & 0xfc00 == 0xd800 {
                 guard let second = unit(at: offset + 2) else { break }
-                if second & 0xfc00 == 0xdc00 { (code, length) = (0x10000 + (code & 0x3ff) << 10 + second & 0x3ff, 4) }
+                if second & 0xfc00 == 0xdc00 {
+                    code = 0x10000 + (code & 0x3ff) << 10 + second & 0x3ff
+                    length = 4
+                }
             }
             guard let scalar = Unicode.Scalar(code) else { throw WireError("the text is not valid UTF-\(8 * width)") }
             text += scalar.utf8

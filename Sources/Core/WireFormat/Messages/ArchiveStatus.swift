@@ -13,20 +13,21 @@ package struct ArchiveStatus: Sendable, Equatable {
         package var lost: UInt64 = 0
         /// This node's disk has no room to spare.
         package var isShort = false
-        /// No reachable node has, so posts will be refused.
+        /// No reachable node has room to spare, so posts will be refused.
         package var isClusterShort = false
         /// This node's limits are lower than another voter's.
         package var isLimited = false
         /// Nil from a node of 0.4.0.
-        package var details: Details?
+        package var diagnostics: Diagnostics?
 
         package init() {}
 
         /// What is lost, and no operator has acknowledged.
-        package var unacknowledged: UInt64 { lost - min(lost, details?.acknowledged ?? 0) }
+        package var unacknowledged: UInt64 { lost - min(lost, diagnostics?.acknowledged ?? 0) }
     }
 
-    package struct Details: Sendable, Equatable {
+    /// The facts about a part that nodes report since 0.5.0.
+    package struct Diagnostics: Sendable, Equatable {
         /// The positions that `lost` counts.
         package var lostPositions = RangeSet<UInt64>()
         /// How many of them an operator has acknowledged.
@@ -34,13 +35,14 @@ package struct ArchiveStatus: Sendable, Equatable {
         /// What fewer than a majority of the voters have, although their limits allow it.
         package var underReplicated: UInt64 = 0
         /// The oldest position in this node's files; 0 if it has none.
-        package var oldestHeld: UInt64 = 0
+        package var oldestReadable: UInt64 = 0
         /// This node's limits: 0 bytes if it doesn't store the part, and an age in milliseconds.
-        package var (maxBytes, maxAge): (UInt64, UInt64) = (0, 0)
+        package var maxBytes: UInt64 = 0
+        package var maxAge: UInt64 = 0
         /// This node's disk doesn't keep up, or can't write or sync.
         package var isBacklogged = false
-        /// That is so for too many nodes, and posts and consumes are refused.
-        package var holdsBackWrites = false
+        /// Too many nodes are backlogged, so posts and consumes are refused.
+        package var refusesWrites = false
 
         package init() {}
     }
@@ -57,7 +59,7 @@ package struct ArchiveStatus: Sendable, Equatable {
         set { if part == .events { events = newValue } else { finished = newValue } }
     }
 
-    package var hasDetails: Bool { events.details != nil || finished.details != nil }
+    package var hasDetails: Bool { events.diagnostics != nil || finished.diagnostics != nil }
 
     /// The parts that meet a condition, in words; nil if none does.
     package func parts(where isMeant: (Part) -> Bool) -> String? {

@@ -13,7 +13,8 @@ extension ClientHello {
     }
 
     private static func extensions(naming members: [String]) -> [GreetingExtension] {
-        var (named, bytes) = ([String](), 0)
+        var named = [String]()
+        var bytes = 0
         for member in members where named.count < maxMembers && bytes + member.utf8.count <= maxBytes {
             named.append(member)
             bytes += member.utf8.count

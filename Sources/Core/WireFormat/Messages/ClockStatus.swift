@@ -5,14 +5,20 @@ package struct ClockStatus: Sendable, Equatable {
         /// Negative if the clock is behind.
         package var milliseconds: Int64
 
-        package init(node: UInt64, milliseconds: Int64) { (self.node, self.milliseconds) = (node, milliseconds) }
+        package init(node: UInt64, milliseconds: Int64) {
+            self.node = node
+            self.milliseconds = milliseconds
+        }
     }
 
-    /// Of the members that have answered lately, sorted by node.
+    /// The clock offsets of the members that have answered lately, sorted by node.
     package var offsets: [Offset]
     package var logTimeAhead: UInt64
 
-    package init(offsets: [Offset], logTimeAhead: UInt64) { (self.offsets, self.logTimeAhead) = (offsets, logTimeAhead) }
+    package init(offsets: [Offset], logTimeAhead: UInt64) {
+        self.offsets = offsets
+        self.logTimeAhead = logTimeAhead
+    }
 
     /// Such as "the clock of node 2 is 9 hours ahead".
     package static func text(node: UInt64, offset: Int64) -> String {

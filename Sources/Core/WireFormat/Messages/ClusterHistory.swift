@@ -14,8 +14,11 @@ package struct ClusterHistory: Sendable, Equatable, CustomStringConvertible {
     package init(cluster: String, began: UInt64, mark: UInt64, generation: UInt64, configuration: UInt64, voters: Int) {
         // FNV-1a.
         name = UInt64(cluster.utf8.reduce(UInt32(0x811c_9dc5)) { ($0 ^ UInt32($1)) &* 0x0100_0193 })
-        (self.began, self.mark, self.generation) = (began, mark, generation)
-        (self.configuration, self.voters) = (configuration, UInt64(voters))
+        self.began = began
+        self.mark = mark
+        self.generation = generation
+        self.configuration = configuration
+        self.voters = UInt64(voters)
     }
 
     /// Reads `description`. Later versions may append fields.
@@ -23,8 +26,12 @@ package struct ClusterHistory: Sendable, Equatable, CustomStringConvertible {
         let numbers = text.split(separator: ".", maxSplits: 6, omittingEmptySubsequences: false).prefix(6)
             .compactMap { UInt64($0) }
         guard numbers.count == 6 else { return nil }
-        (name, began, mark) = (numbers[0], numbers[1], numbers[2])
-        (generation, configuration, voters) = (numbers[3], numbers[4], numbers[5])
+        name = numbers[0]
+        began = numbers[1]
+        mark = numbers[2]
+        generation = numbers[3]
+        configuration = numbers[4]
+        voters = numbers[5]
     }
 
     package var description: String { "\(name).\(began).\(mark).\(generation).\(configuration).\(voters)" }
@@ -83,5 +90,8 @@ package struct Rival: Sendable, Equatable {
     /// Its cluster has a leader.
     package var isServing: Bool
 
-    package init(node: UInt64, isServing: Bool) { (self.node, self.isServing) = (node, isServing) }
+    package init(node: UInt64, isServing: Bool) {
+        self.node = node
+        self.isServing = isServing
+    }
 }

@@ -10,6 +10,7 @@ extension Command {
         case .claimNext(let want): want.stepSupport >= .races || want.minRank > 0 || want.prefersRanks
         case .flow(_, .setSchedule(let schedule)): schedule.job.hasHints
         case .workflow(.record(let want)): want.steps.contains { $0.digest != 0 || $0.child?.hasHints == true }
+        case .workflow(.send(let want)): want.post?.hasHints == true
         case .exchange(let operations): operations.contains(where: \.hasHints)
         default: false
         }
@@ -22,7 +23,9 @@ extension Command {
         case .consume(let claim, let result, let jobs):
             return .consume(claim, result: result, followUps: jobs.map(\.withoutHints))
         case .claimNext(var want):
-            (want.stepSupport, want.minRank, want.prefersRanks) = (min(want.stepSupport, .steps), 0, false)
+            want.stepSupport = min(want.stepSupport, .steps)
+            want.minRank = 0
+            want.prefersRanks = false
             return .claimNext(want)
         case .flow(let board, .setSchedule(var schedule)):
             schedule.job = schedule.job.withoutHints
@@ -30,6 +33,7 @@ extension Command {
         case .workflow(.record(var want)):
             for offset in want.steps.indices { want.steps[offset].digest = 0 }
             return want.mapping(children: \.withoutHints)
+        case .workflow(.send(let want)): return want.mappingPost(\.withoutHints)
         case .exchange(let operations): return .exchange(operations.map(\.withoutHints))
         default:
             var claim = self

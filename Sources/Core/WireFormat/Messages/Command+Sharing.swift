@@ -18,7 +18,7 @@ extension Command {
         case .abandon(let claim, _, let text), .trash(let claim, let text):
             sharedBytes(names: claim.nameBytes, body: text?.utf8.count ?? 0)
         case .abandonUnstarted(let claim, _): sharedBytes(names: claim.nameBytes, body: 0)
-        case .workflow(.record(let want)) where want.isRace || !want.unhandled.isEmpty: nil
+        case .workflow(.record(let want)) where want.isRace || !want.unhandled.isEmpty || want.hasConversation: nil
         case .workflow(.record(let want)) where want.steps.count + (want.wait?.names.count ?? 0) <= Self.maxSharedJobs:
             sharedBytes(names: facts.longestName, body: facts.jsonBytes + (want.hold?.utf8.count ?? 0), want.children)
         case .workflow(.signal(_, _, _, let value)): sharedBytes(names: facts.longestName, body: value.count)
@@ -30,7 +30,9 @@ extension Command {
     @inline(__always)
     private func sharedBytes(names: Int, body: Int, _ jobs: [NewJob] = []) -> Int? {
         guard jobs.count <= Self.maxSharedJobs else { return nil }
-        var (names, bytes, hasOptions) = (names, body, false)
+        var names = names
+        var bytes = body
+        var hasOptions = false
         for offset in jobs.indices {
             names += jobs[offset].name.utf8.count
             bytes += jobs[offset].textBytes

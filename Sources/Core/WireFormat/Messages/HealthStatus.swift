@@ -6,7 +6,10 @@ package struct HealthStatus: Sendable, Equatable {
         package var node: UInt64
         package var sickness: Sickness
 
-        package init(node: UInt64, sickness: Sickness) { (self.node, self.sickness) = (node, sickness) }
+        package init(node: UInt64, sickness: Sickness) {
+            self.node = node
+            self.sickness = sickness
+        }
 
         package var text: String { "node \(node) is sick: \(sickness.text)" }
     }
@@ -17,7 +20,8 @@ package struct HealthStatus: Sendable, Equatable {
     package var hasHealthyMajority: Bool
 
     package init(sick: [SickNode] = [], hasHealthyMajority: Bool = true) {
-        (self.sick, self.hasHealthyMajority) = (sick, hasHealthyMajority)
+        self.sick = sick
+        self.hasHealthyMajority = hasHealthyMajority
     }
 
     package func sickness(of node: UInt64) -> Sickness? { sick.first { $0.node == node }?.sickness }

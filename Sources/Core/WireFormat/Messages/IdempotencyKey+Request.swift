@@ -21,7 +21,7 @@ extension IdempotencyKey {
     /// The digests cover the encoding of the command, so a new command needs nothing here.
     package convenience init?(_ text: String, for command: Command) {
         guard Self.refusal(of: text) == nil else { return nil }
-        let command = command.withoutHints.normalized.compacted
+        let command = command.withoutHints.withoutExplicitSame.normalized.compacted
         let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: command)
         var content = ByteWriter()
         CommandCodec.append(call, to: &content)
@@ -39,13 +39,15 @@ extension Command {
         case .claim(let board, let job, let who, let lease, _, _):
             return .claim(board: board, job: job, who: who, leaseMilliseconds: lease)
         case .claimNext(var claim):
-            (claim.session, claim.stepSupport) = (nil, .checkpoint)
+            claim.session = nil
+            claim.stepSupport = .checkpoint
             return .claimNext(claim)
         case .post(let board, let jobs): return .post(board: board, jobs: jobs.map(\.normalized))
         case .consume(let credential, let result, let followUps):
             return .consume(credential, result: result, followUps: followUps.map(\.normalized))
         case .exchange(let operations): return .exchange(operations.map(\.normalized))
         case .workflow(.record(let want)): return want.mapping(children: \.normalized)
+        case .workflow(.send(let want)): return want.mappingPost(\.normalized)
         default: return self
         }
     }
@@ -64,6 +66,9 @@ extension Command {
         case .workflow(.record(let want)): return want.mapping(values: JSONSyntax.compacted, children: \.compacted)
         case .workflow(.signal(let board, let target, let name, let value)):
             return .workflow(.signal(board: board, to: target, name: name, value: JSONSyntax.compacted(value)))
+        case .workflow(.send(var want)):
+            want.value = JSONSyntax.compacted(want.value)
+            return want.mappingPost(\.compacted)
         case .workflow(.continueWith(let claim, let details, let unread, let recordsErrors)):
             return .workflow(
                 .continueWith(claim, details: JSONSyntax.compacted(details), unread: unread, recordsErrors: recordsErrors))

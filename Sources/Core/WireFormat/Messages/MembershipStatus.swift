@@ -26,7 +26,7 @@ package struct MembershipStatus: Sendable, Equatable {
         /// Empty if the reporting node's cluster file lacks it.
         package var clientAddress: String
         package var role: Role
-        /// It is a voter once the current change, if any, is complete.
+        /// The member is a voter once the current change, if any, is complete.
         package var isWanted = false
         package var isConnected = false
         /// The next two are known only to the leader. Up to this index, the node's log is durable.

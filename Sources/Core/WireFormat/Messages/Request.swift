@@ -19,6 +19,10 @@ package enum Request: Sendable, Equatable {
     case waitForClaimable(board: String, milliseconds: UInt32)
     /// Waits until the job is COMPLETE or TRASHED, or until the time is up. Answered with `.job`.
     case waitForEnd(board: String, job: JobID, milliseconds: UInt32)
+    /// Waits until a job has output after a position or has ended, or until the time is up. Answered with `.output`.
+    indirect case follow(OutputQuery, milliseconds: UInt32)
+    /// Waits until a request to a job is no longer pending, or until the time is up. Answered with `.request`.
+    indirect case waitForAnswer(board: String, request: String, milliseconds: UInt32)
     /// Sends every event after a cursor (nil: from now on) that meets the filter, of one board or of all (nil). Answered with
     /// `.watching`, then with any number of `.events` under the same request number, until `.cancel` or an error.
     indirect case watch(board: String?, after: JobEvent.Cursor?, filter: JobFilter = JobFilter())
@@ -51,8 +55,14 @@ package struct Sending: Sendable, Equatable {
     /// The session of a gateway's caller, who may use it through any gateway. It replaces the session's number on the
     /// connection, and is opened and closed by such writes too.
     package var session: SessionToken?
+    /// The ids of new jobs that the leader must look for in the archive.
+    package var chosenIDs: [JobID]
 
-    package init(term: UInt64, isRepeated: Bool = false, waitMilliseconds: UInt32 = 0, session: SessionToken? = nil) {
+    package init(
+        term: UInt64, isRepeated: Bool = false, waitMilliseconds: UInt32 = 0, session: SessionToken? = nil,
+        chosenIDs: [JobID] = []
+    ) {
+        self.chosenIDs = chosenIDs
         self.session = session
         self.term = term
         self.isRepeated = isRepeated
@@ -128,6 +138,8 @@ package enum Response: Sendable, Equatable {
     /// The next piece of a backup; empty if it is not ready yet.
     case backup([UInt8])
     indirect case flow(FlowAnswer)
+    indirect case output(OutputPage)
+    indirect case request(RequestStatus)
     case ready(Bool)
     /// The watch has begun. The events after this cursor will follow.
     case watching(after: JobEvent.Cursor)

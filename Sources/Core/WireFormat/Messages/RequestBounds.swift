@@ -12,6 +12,7 @@ enum RequestBounds {
     static let tags = 4 * limits.tags
     static let dependencies = 2 * limits.dependencies
     static let rates = 16
+    static let emittedValues = 2 * limits.emitValues
     static let claimNames = limits.claimNames
     static let steps = 2 * limits.stepsAtOnce
     /// The maximum length of the cursor of a listing, and of that of a watch, which may follow many parts of a cluster one day.
@@ -44,6 +45,8 @@ package enum AnswerBounds {
     static let lostRanges = 2 * ArchivePlan.maxLosses
     /// The maximum number of events in one frame. Nodes begin a new frame before it gets large enough for more.
     static let events = 1 << 14
+    /// The entries of a page of output, and of one job.
+    static let outputEntries = limits.jobOutputBytes / StateCost.outputEntry
     /// The maximum number of nodes in a cluster.
     package static let members = 64
     /// The maximum number of budgets in a status.
@@ -96,7 +99,11 @@ extension Command {
             return JobboardError(
                 .invalidArgument, "one request can record or wait for at most \(BoardLimits().stepsAtOnce) steps")
         }
-        var (tags, dependencies) = (facts.tags.count, 0)
+        if case .workflow(.emit(let want)) = self, want.values.count > RequestBounds.emittedValues {
+            return JobboardError(.tooLarge, "one request can emit at most \(BoardLimits().emitValues) values")
+        }
+        var tags = facts.tags.count
+        var dependencies = 0
         for job in facts.newJobs where job.options != nil {
             if let hook = job.onTrash {
                 guard hook.workflow == nil else {
@@ -174,6 +181,8 @@ extension Request {
             board.utf8.count
         case .read(.flow(let board, let query), _): max(board.utf8.count, query.longestName)
         case .read(.history(let query), _): query.board.utf8.count
+        case .follow(let query, _): max(query.board.utf8.count, query.topic?.utf8.count ?? 0)
+        case .waitForAnswer(let board, let request, _): max(board.utf8.count, request.utf8.count)
         case .read(.bulkPreview(let want, _), _):
             max(Command.startBulk(want).facts.longestName, want.reset?.step?.utf8.count ?? 0)
         case .write, .session, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .cancel: 0
@@ -184,10 +193,11 @@ extension Request {
 extension WorkflowCommand {
     fileprivate var longestList: Int {
         switch self {
-        case .record(let want): max(want.steps.count, want.wait?.names.count ?? 0, want.unhandled.count, want.handled.count)
+        case .record(let want):
+            max(want.steps.count, want.wait?.names.count ?? 0, want.unhandled.count, want.handled.count, want.unread.count)
         case .continueWith(_, _, let unread, _): unread.count
         case .windUp(_, let steps, _, _): steps.count
-        case .signal, .restore, .atMostOnce: 0
+        case .signal, .restore, .atMostOnce, .send, .emit: 0
         }
     }
 }

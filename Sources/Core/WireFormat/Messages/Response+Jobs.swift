@@ -11,7 +11,7 @@ extension Response {
         case .flow(.related(let page)): page.jobs.forEach(body)
         case .claimExplanation(let explanation): explanation.job.map(body)
         case .flow, .owner, .count, .boards, .board, .explanation, .sessions, .entities, .alive, .history, .bulkOperations,
-            .status, .digest, .caller, .backup, .ready, .watching, .events, .failed, .elsewhere, .otherTerm:
+            .status, .digest, .caller, .backup, .ready, .watching, .events, .failed, .elsewhere, .otherTerm, .output, .request:
             break
         }
     }
@@ -34,7 +34,7 @@ extension Response {
             explanation.job = explanation.job?.changed(change)
             self = .claimExplanation(explanation)
         case .flow, .owner, .count, .boards, .board, .explanation, .sessions, .entities, .alive, .history, .bulkOperations,
-            .status, .digest, .caller, .backup, .ready, .watching, .events, .failed, .elsewhere, .otherTerm:
+            .status, .digest, .caller, .backup, .ready, .watching, .events, .failed, .elsewhere, .otherTerm, .output, .request:
             break
         }
     }

@@ -6,7 +6,7 @@ package struct TimeHistogram: Sendable, Equatable {
     ]
 
     package internal(set) var counts = [UInt64](repeating: 0, count: bounds.count + 1)
-    /// Of all times, in microseconds.
+    /// The sum of all times, in microseconds.
     package internal(set) var sum: UInt64 = 0
 
     package init() {}

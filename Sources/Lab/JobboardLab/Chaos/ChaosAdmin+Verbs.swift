@@ -129,7 +129,8 @@ extension ChaosAdmin {
     private mutating func bulkRequest() throws -> BulkRequest {
         let action = pick([BulkAction.restore, .retry, .trash, .cancel, .purge, .purge, .purge, .set(changes())])
         var request = BulkRequest(board: Self.board, filter: try JobFilter("group=\(pick(Self.groups))"), action: action)
-        (request.limit, request.rate) = (10, pick([nil, 5]))
+        request.limit = 10
+        request.rate = pick([nil, 5])
         request.includesDependants = (action == .restore || action == .retry) && pick([true, false])
         return request
     }

@@ -61,7 +61,8 @@ struct ChaosBodies: Sendable {
         }
         text.removeLast(text.count - length)
         while text.count < size { text += Array(text.prefix(size - text.count)) }
-        (text[0], text[size - 1]) = (UInt8(ascii: "\""), UInt8(ascii: "\""))
+        text[0] = UInt8(ascii: "\"")
+        text[size - 1] = UInt8(ascii: "\"")
         return text
     }
 }

@@ -27,7 +27,8 @@ struct ChaosNetwork: Sendable {
     }
 
     private func join(_ node: Int) throws(CommandFailure) {
-        let (space, outer) = (Self.space(of: node), "node\(node)")
+        let space = Self.space(of: node)
+        let outer = "node\(node)"
         try run(["ip", "netns", "add", space])
         try run(["ip", "link", "add", outer, "type", "veth", "peer", "name", "eth0", "netns", space])
         try run(["ip", "link", "set", outer, "master", Self.bridge, "up"])

@@ -44,7 +44,8 @@ final class ChaosReader: Sendable {
         let archive = try await completeArchive(pulse)
         if let parts = archive.parts(where: { $0.lost > 0 }) { notes.find("the cluster has lost \(parts)") }
         let consumed = ledger.events.filter { $0.kind == .consumed && [ChaosWorker.board, ChaosBursts.board].contains($0.board) }
-        let (small, large) = (consumed.filter { !isLarge($0) }, consumed.filter(isLarge))
+        let small = consumed.filter { !isLarge($0) }
+        let large = consumed.filter(isLarge)
         notes.count(.largeJobs, large.count)
         let chosen = Self.sample(small, atMost: Self.finalReads.small) + Self.sample(large, atMost: Self.finalReads.large)
         for node in harness.voters {

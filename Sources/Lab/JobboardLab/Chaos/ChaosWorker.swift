@@ -62,7 +62,9 @@ struct ChaosWorker {
         let copies = (0..<calls).map { _ in
             var copy = self
             copy.random = SplitMix64(seed: random.next())
-            (copy.held, copy.stale, copy.doubtful) = (held.popLast().map { [$0] } ?? [], stale.take(), doubtful.take())
+            copy.held = held.popLast().map { [$0] } ?? []
+            copy.stale = stale.take()
+            copy.doubtful = doubtful.take()
             return copy
         }
         let finished = await withTaskGroup(of: ChaosWorker.self) { group in
@@ -75,7 +77,11 @@ struct ChaosWorker {
             }
             return await group.reduce(into: [ChaosWorker]()) { $0.append($1) }
         }
-        for copy in finished { (held, stale, doubtful) = (held + copy.held, copy.stale ?? stale, copy.doubtful ?? doubtful) }
+        for copy in finished {
+            held = held + copy.held
+            stale = copy.stale ?? stale
+            doubtful = copy.doubtful ?? doubtful
+        }
     }
 
     private mutating func act() async {

@@ -82,7 +82,8 @@ final class FlowLedger: Sendable {
     /// posted twice has the same id both times, which `LoggedFacts` finds.
     func check(_ events: [JobEvent]) {
         var (missing, dependencies) = state.withLock { ($0.acknowledged, $0.dependencies) }
-        var (running, ended) = (Set<JobID>(), Set<JobID>())
+        var running = Set<JobID>()
+        var ended = Set<JobID>()
         for event in events where event.board == ChaosAdmin.board {
             guard let job = event.job else { continue }
             switch event.kind {

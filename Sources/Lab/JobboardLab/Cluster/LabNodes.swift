@@ -34,7 +34,8 @@ final class LabNodes: Sendable {
     private let state: Mutex<[Node]>
 
     init(_ harness: any LabHarness, _ notes: ChaosNotes) {
-        (self.harness, self.notes) = (harness, notes)
+        self.harness = harness
+        self.notes = notes
         state = Mutex(Array(repeating: Node(), count: harness.machines.count))
     }
 
@@ -49,7 +50,12 @@ final class LabNodes: Sendable {
 
     func start(_ node: Int) throws(CommandFailure) {
         try harness.startNode(node)
-        change(node) { ($0.isStopped, $0.isLost, $0.hasAnswered, $0.lastStart) = (false, false, false, .now) }
+        change(node) {
+            $0.isStopped = false
+            $0.isLost = false
+            $0.hasAnswered = false
+            $0.lastStart = .now
+        }
     }
 
     /// Sends SIGKILL and waits until the processes are gone.

@@ -35,8 +35,11 @@ final class LabPulse: Sendable {
         _ nodes: LabNodes, every pause: Duration, timeout: Duration, comparesBoards: Bool,
         onLeader: @escaping @Sendable (Int) -> Void = { _ in }
     ) throws {
-        (self.nodes, self.pause, self.timeout) = (nodes, pause, timeout)
-        (self.comparesBoards, self.onLeader) = (comparesBoards, onLeader)
+        self.nodes = nodes
+        self.pause = pause
+        self.timeout = timeout
+        self.comparesBoards = comparesBoards
+        self.onLeader = onLeader
         client = try nodes.harness.cluster.makeClient(timeout: timeout, eventLoopGroup: group)
     }
 
@@ -77,7 +80,8 @@ final class LabPulse: Sendable {
         state.withLock { state in
             state.answers[node] = (status, .now)
             guard status.role == .leader, status.term > state.term else { return }
-            (state.term, state.leader) = (status.term, node)
+            state.term = status.term
+            state.leader = node
             state.elections += 1
             onLeader(node)
         }

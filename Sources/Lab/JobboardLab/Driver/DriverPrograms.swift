@@ -1,12 +1,16 @@
 import BoardRules
 import Foundation
 import Jobboard
+import Logging
 
 /// Interprets one run of a generated program. Tests/Conformance/programs/README.md defines the instructions.
 struct DriverPrograms: Sendable {
     /// Which of the optional instructions it knows.
     static let calls = ["first", "continue", "version"]
     static let gates = Gates()
+    private static let jobLog = Logger(label: "program") { JobLogHandler(label: $0) }
+    /// Like the timeout of another wait, it trashes the job unless the program catches it.
+    private static let noRequest = JobboardWorker.Reject("no request has come")
     private static let hasOldCode = ProcessInfo.processInfo.environment["DRIVER_OLD_CODE"] == "1"
 
     /// Where steps wait for the harness. Like a request that has been sent, they ignore a cancellation.
@@ -46,7 +50,7 @@ struct DriverPrograms: Sendable {
         let options = JobboardWorker.HandlerOptions(timeout: timeout.map { Duration.milliseconds($0) })
         worker.register("program", DriverValue.self, options: options) { details, context -> DriverValue in
             let run = DriverPrograms(context: context, client: client)
-            run.note("began", details)
+            run.note("began", details, try context.job.lastProgress.flatMap { try DriverValue(json: $0).string } ?? "")
             try await run.block(details["body"])
             return details["at"]
         }
@@ -77,15 +81,16 @@ struct DriverPrograms: Sendable {
             let given = Self.hasOldCode && current["was"] != .null ? current["was"] : current
             switch given["do"].string {
             case "post": try await post(given)
+            case "emit": try await emit(given)
             case "parallel": try await parallel(given["branches"].items)
             case "reject":
                 if given["once"].isTrue, await hold(given) { continue }
                 note("rejected", given)
                 throw JobboardWorker.Reject("as planned")
             case "continue": try await context.continueWith(given["job"])
-            case "version" where Self.hasOldCode:
+            case "block":
                 note("passed", given)
-                try await block(given["sides"].items[0])
+                try await block(given["body"])
             default: try await observe(given)
             }
         }
@@ -103,6 +108,13 @@ struct DriverPrograms: Sendable {
         }
     }
 
+    private func emit(_ given: DriverValue) async throws {
+        note("emitted", given)
+        try context.emit(given["topic"].string ?? "", token(given))
+        Self.jobLog.info("\(token(given))")
+        if given["progress"].isTrue { try await context.reportProgress(token(given)) }
+    }
+
     private func parallel(_ branches: [DriverValue]) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             for branch in branches { group.addTask { try await block(branch) } }
@@ -117,10 +129,13 @@ struct DriverPrograms: Sendable {
         } catch {
             switch error {
             case let kept as JobboardWorker.StepFailed: note("saw", given, "kept:\(kept.message)")
-            case let planned as Planned: note("saw", given, "kept:\(planned)")
+            case let planned as Planned where !given["inner"].isTrue: note("saw", given, "kept:\(planned)")
             case is JobboardWorker.SignalTimedOut: note("saw", given, "timed_out")
+            case let reject as JobboardWorker.Reject where reject == Self.noRequest: note("saw", given, "timed_out")
             case is JobboardWorker.ChildFailed: note("saw", given, "failed")
-            default: throw error
+            default:
+                if given["emits"].isTrue { try context.emit("unwinding", token(given)) }
+                throw error
             }
             try await block(given["catch"])
             if given["catch"] == .null || given["rethrow"].isTrue { throw error }
@@ -131,7 +146,8 @@ struct DriverPrograms: Sendable {
     }
 
     private func perform(_ given: DriverValue) async throws -> String {
-        let (kind, name) = (given["do"].string ?? "", given["name"].string ?? "")
+        let kind = given["do"].string ?? ""
+        let name = given["name"].string ?? ""
         if kind == "step" { return try await step(name, given) }
         if kind == "version" { return try await context.version(name) ? "1" : "0" }
         note("asked", given)
@@ -142,6 +158,7 @@ struct DriverPrograms: Sendable {
         case "wait":
             var timeout = given["timeout_ms"].milliseconds
             if given["once"].isTrue, await hold(given) { timeout = nil }
+            if given["request"] != .null { return try await request(name, given, timeout: timeout) }
             return try await context.waitFor(name, as: String.self, signal: given["signal"].string, timeout: timeout)
         case "call":
             return try await context.call(name, try child(given["job"], given), as: String.self, detach: given["detach"].isTrue)
@@ -159,6 +176,16 @@ struct DriverPrograms: Sendable {
         }
     }
 
+    private func request(_ name: String, _ given: DriverValue, timeout: Duration?) async throws -> String {
+        guard let request = try await context.nextRequest(name, timeout: timeout) else { throw Self.noRequest }
+        let value = try request.value(as: String.self)
+        let reply = "\(value) \(request.number) \(token(given))"
+        note("answering", given, reply)
+        if given["request"].string == "answer" { try await request.answer(reply) }
+        if given["request"].string == "refuse" { try await request.refuse(reply) }
+        return value
+    }
+
     private func wait(_ given: DriverValue) throws -> JobboardWorker.Wait {
         switch given["do"].string {
         case "sleep": .sleep(for: given["ms"].milliseconds ?? .zero)
@@ -168,7 +195,7 @@ struct DriverPrograms: Sendable {
     }
 
     private func child(_ details: DriverValue, _ given: DriverValue) throws -> NewJob {
-        var job = try NewJob("program", details: details)
+        var job = try NewJob(given["task"].string ?? "program", details: details)
         job.key = given["key"].string
         if given["hook"].string != nil {
             var hook: [String: DriverValue] = ["at": given["hook"]]
@@ -186,10 +213,12 @@ struct DriverPrograms: Sendable {
     }
 
     private func work(_ given: DriverValue) async throws -> String {
+        try await block(given["opening"])
         if given["broken"].isTrue, await !hold(given) { throw tried("broken", given) }
         if let times = given["flaky"].int, await Self.gates.countTry(at: given["at"].string ?? "") <= times {
             throw tried("flaky", given)
         }
+        try await block(given["body"])
         if let pause = given["ms"].milliseconds { try await Task.sleep(for: pause) }
         if given["hold"].isTrue { _ = await hold(given) }
         note("effect", given)

@@ -59,7 +59,9 @@ struct DriverRequests: Sendable {
         guard let job = try await client.finishedJob(try id(request), within: request["timeout_ms"].milliseconds ?? .zero) else {
             throw JobboardError(.init(rawValue: "timeout"), "the job has not ended")
         }
-        guard job.state == .complete else { throw JobboardError(.init(rawValue: "job_failed"), job.lastFailure ?? "trashed") }
+        guard job.state == .complete else {
+            throw JobboardError(.init(rawValue: "job_failed"), FailureText.summary(of: job.lastFailure ?? "trashed"))
+        }
         return try job.result(as: DriverValue.self) ?? .null
     }
 

@@ -82,10 +82,7 @@ struct DriverTasks: Sendable {
     private func hang(_ context: Context) async throws -> JobboardWorker.Verdict {
         let progress = try DriverValue(json: context.job.details)["progress"]
         do {
-            if progress != .null {
-                _ = try await client.extend(
-                    context.job.id, worker: context.worker, fence: context.fence, progressJSON: try progress.json())
-            }
+            if progress != .null { try await context.reportProgress(progress) }
             while true { try await Task.sleep(for: .seconds(3600)) }
         } catch {
             try Self.announce("stopped", context)
@@ -94,7 +91,8 @@ struct DriverTasks: Sendable {
     }
 
     private func follow(_ instruction: DriverValue, _ context: Context) async throws -> DriverValue {
-        let (name, catches) = (instruction["name"].string ?? "", instruction["catch"].isTrue)
+        let name = instruction["name"].string ?? ""
+        let catches = instruction["catch"].isTrue
         do {
             switch instruction["do"].string {
             case "step":

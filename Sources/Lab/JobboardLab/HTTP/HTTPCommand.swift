@@ -102,7 +102,8 @@ struct HTTPReport {
     var text: String {
         var table = TextTable([.init("MEASURED"), .init("RESULT")])
         let clients = UInt64(command.readers + command.claims)
-        let (before, after) = (crowd.memoryBefore.reduce(0, +), crowd.memoryAfter.reduce(0, +))
+        let before = crowd.memoryBefore.reduce(0, +)
+        let after = crowd.memoryAfter.reduce(0, +)
         table.add([
             "memory of the three nodes",
             crowd.memoryAfter.map { Figures.bytes($0) }.joined(separator: ", ") + "; "

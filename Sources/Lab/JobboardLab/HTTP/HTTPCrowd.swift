@@ -106,11 +106,14 @@ final class HTTPCrowd: Sendable {
 
     private func note(_ followers: [CrowdMember<EventTalk>]) {
         let events = followers.map(\.talk.events)
-        let (following, digests) = (followers.count(where: \.talk.isFollowing), Set(followers.map(\.talk.digest)))
+        let following = followers.count(where: \.talk.isFollowing)
+        let digests = Set(followers.map(\.talk.digest))
         let repeated = followers.reduce(0) { $0 + $1.talk.repeated }
         state.withLock { state in
             state.reading.events = (events.min() ?? 0)...(events.max() ?? 0)
-            (state.reading.following, state.reading.repeated, state.reading.digests) = (following, repeated, digests)
+            state.reading.following = following
+            state.reading.repeated = repeated
+            state.reading.digests = digests
         }
     }
 

@@ -124,7 +124,8 @@ struct SessionsCommand: AsyncParsableCommand {
 
     private func startWorkers(_ cluster: TemporaryCluster) throws -> [ChildProcess] {
         try (0..<processes).map { number in
-            let (first, end) = (sessions * number / processes, sessions * (number + 1) / processes)
+            let first = sessions * number / processes
+            let end = sessions * (number + 1) / processes
             let words =
                 [
                     ProgramFile.own, "scale", "session-crowd", "--nodes", cluster.addresses.joined(separator: ","), "--first",

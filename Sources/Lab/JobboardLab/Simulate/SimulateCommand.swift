@@ -49,6 +49,9 @@ struct SimulateCommand: AsyncParsableCommand {
     @Flag(help: "Of these seeds, run only those with workflows.")
     var workflows = false
 
+    @Flag(help: "Of these seeds, run only those with output, requests and posts with a signal.")
+    var conversations = false
+
     @Flag(help: "Of these seeds, run only those with an archive of finished jobs.")
     var archive = false
 
@@ -91,6 +94,7 @@ struct SimulateCommand: AsyncParsableCommand {
         let length: SimulatedCluster.Length = steps.map { .steps($0) } ?? .milliseconds(milliseconds ?? 15_000)
         var sweep = SimulationSweep(nodes: size, length: length)
         var wanted: [Feature?] = [members ? .members : nil, flow ? .groups : nil, workflows ? .workflows : nil]
+        if conversations { wanted.append(.conversations) }
         if archive { wanted += [.journals, .results] }
         for number in seed..<seed + seeds where wanted.allSatisfy({ $0?.isDrawn(by: number) ?? true }) {
             if fullDisks, !FaultPlan.fillsDisksWithDetails(seed: number) { continue }

@@ -66,7 +66,7 @@ struct ConversationFuzzer {
     }
 
     private mutating func request(_ session: UInt64, _ sequence: UInt64) -> Request {
-        switch UInt8.random(in: 0...24, using: &dice) {
+        switch UInt8.random(in: 0...26, using: &dice) {
         case 0: return .read(.job(board: chance(0.5) ? nil : text(), job()), fresh: chance(0.5))
         case 1: return .read(.owner(board: text(), job()), fresh: chance(0.5))
         case 2: return .read(.jobs(jobsQuery()), fresh: chance(0.5))
@@ -99,6 +99,10 @@ struct ConversationFuzzer {
             return .read(
                 .flow(board: text(), .steps(job(), from: chance(0.5) ? "\(number())" : text(), limit: short())),
                 fresh: chance(0.5))
+        case 18:
+            let query = OutputQuery(board: text(), job: job(), topic: chance(0.5) ? nil : text(), after: number(), limit: short())
+            return .follow(query, milliseconds: short())
+        case 19: return .waitForAnswer(board: text(), request: text(), milliseconds: short())
         default:
             return StrangerSpeech.command(
                 command(), session: chance(0.7) ? session : number(), sequence: chance(0.8) ? sequence : number(),
@@ -164,6 +168,19 @@ struct ConversationFuzzer {
     }
 
     private mutating func workflowCommand() -> WorkflowCommand {
+        if chance(0.15) {
+            let recipient: SignalRequest.Recipient =
+                chance(0.6) ? .post(newJob()) : .existing(chance(0.5) ? .job(job()) : .key(text()))
+            return .send(
+                SignalRequest(board: text(), to: recipient, name: text(), value: json(), request: chance(0.5) ? nil : text()))
+        }
+        if chance(0.15) {
+            let values = (0..<Int.random(in: 0...4, using: &dice)).map { _ in
+                EmitRequest.Value(text(), json: json(), step: chance(0.5) ? nil : text())
+            }
+            let counts = chance(0.5) ? nil : json()
+            return .emit(EmitRequest(credential(), first: number(), values: values, counts: counts, isFinal: chance(0.3)))
+        }
         if chance(0.3) {
             return .signal(board: text(), to: chance(0.5) ? .job(job()) : .key(text()), name: text(), value: json())
         }
@@ -176,7 +193,10 @@ struct ConversationFuzzer {
         if chance(0.15) { return .continueWith(credential(), details: json(), unread: steps.map(\.name)) }
         if chance(0.15) { return .windUp(credential(), steps: steps, hasEnded: chance(0.5)) }
         var want = StepRequest(credential(), steps: steps, childBoard: chance(0.7) ? nil : text(), wait: wait)
-        (want.isRace, want.unhandled) = (chance(0.3), chance(0.8) ? [] : [text()])
+        want.isRace = chance(0.3)
+        want.unhandled = chance(0.8) ? [] : [text()]
+        want.unread = chance(0.8) ? [] : [text()]
+        if !steps.isEmpty, chance(0.3) { want.steps[0].answer = StepAnswer(to: text(), refuses: chance(0.5)) }
         return .record(want)
     }
 
@@ -212,8 +232,10 @@ struct ConversationFuzzer {
         let actions: [BulkAction] = [.restore, .retry, .trash, .purge, .set(JobChanges())]
         let filter = JobFilter(filter().terms + [.tag("stranger")])
         var want = BulkRequest(board: text(), filter: filter, action: actions.randomElement(using: &dice) ?? .retry)
-        (want.maxJobs, want.perSecond) = (chance(0.5) ? nil : number(), chance(0.5) ? nil : short())
-        (want.worker, want.reason) = (chance(0.5) ? nil : text(), chance(0.5) ? nil : text())
+        want.maxJobs = chance(0.5) ? nil : number()
+        want.perSecond = chance(0.5) ? nil : short()
+        want.worker = chance(0.5) ? nil : text()
+        want.reason = chance(0.5) ? nil : text()
         return want
     }
 

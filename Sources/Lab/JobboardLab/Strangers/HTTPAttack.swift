@@ -29,7 +29,8 @@ final class HTTPAttack: Attack {
 
     init(_ scene: AttackScene, _ dice: SplitMix64) {
         let ports = scene.targets.compactMap(\.httpPort)
-        (self.ports, tls) = (ports, scene.tls)
+        self.ports = ports
+        tls = scene.tls
         var seeds = dice
         filler = ProducerAttack(scene, SplitMix64(seed: UInt64.random(in: 0 ... .max, using: &seeds)), totalBytes: 8 << 20)
         let unread = [

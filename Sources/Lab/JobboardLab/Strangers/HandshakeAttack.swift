@@ -16,7 +16,10 @@ final class HandshakeAttack: Attack {
     private let recordedHello: [UInt8]
 
     init(_ scene: AttackScene, _ dice: SplitMix64, tls: TLSDialer) {
-        (self.scene, self.dice, self.tls, pace) = (scene, dice, tls, AttackPace(1000, scene))
+        self.scene = scene
+        self.dice = dice
+        self.tls = tls
+        pace = AttackPace(1000, scene)
         let recorder = try? MemoryTLS(tls)
         recordedHello = recorder?.takeOutput() ?? []
         recorder?.close()

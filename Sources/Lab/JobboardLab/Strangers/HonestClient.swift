@@ -99,7 +99,8 @@ final class HonestClient: Sendable {
 
     private func live(_ who: String) async {
         let job = NewJob(name: "honest", details: Array("{\"by\":\"\(who)\"}".utf8))
-        let (client, id) = (client, job.id)
+        let client = client
+        let id = job.id
         guard await ask("post", { () throws(JobboardError) in _ = try await client.post(job) }),
             await ask("claim", { () throws(JobboardError) in _ = try await client.claim(id, worker: who) }),
             await ask("extend", { () throws(JobboardError) in _ = try await client.extend(id, worker: who) }),

@@ -135,7 +135,10 @@ final class RawConnection {
 
     /// All bytes that were read and kept.
     func takeReceived() -> [UInt8] {
-        defer { (received, consumed) = ([], 0) }
+        defer {
+            received = []
+            consumed = 0
+        }
         return consumed == 0 ? received : Array(received[consumed...])
     }
 

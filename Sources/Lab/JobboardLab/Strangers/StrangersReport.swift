@@ -11,7 +11,8 @@ struct StrangersReport {
 
     /// The honest client's p99 latency under attack, relative to the quiet phase; nil if there were too few calls.
     var ratio: Double? {
-        let (quiet, attack) = (times(.quiet), times(.attack))
+        let quiet = times(.quiet)
+        let attack = times(.attack)
         guard quiet.count >= 100, attack.count >= 100, quiet.percentiles.p99 > 0 else { return nil }
         return attack.percentiles.p99 / quiet.percentiles.p99
     }

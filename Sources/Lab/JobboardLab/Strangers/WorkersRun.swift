@@ -39,7 +39,8 @@ struct WorkersRun: Sendable {
                     Figures.fixed(idleShare[offset] * 100, 1) + " %",
                 ])
             }
-            let (alone, beside) = (honest.times[0].percentiles, honest.times[1].percentiles)
+            let alone = honest.times[0].percentiles
+            let beside = honest.times[1].percentiles
             func pair(_ of: Latencies.Percentiles) -> String {
                 "p50 \(Figures.fixed(of.p50 / 1000, 2)) ms, p99 \(Figures.fixed(of.p99 / 1000, 2)) ms"
             }

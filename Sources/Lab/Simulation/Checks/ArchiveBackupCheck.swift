@@ -8,19 +8,23 @@ import NodeStorage
 /// Adds a node's archive to its backup, restores that up to some position, and cuts the power. The new folder must have every
 /// event and result up to there, except for those that the backup says it lacks, and nothing later.
 struct ArchiveBackupCheck {
-    let journal: SimulatedDisk
+    let archive: SimulatedDisk
     /// All committed ones.
     let events: [JobEvent]
     private(set) var wasChecked = false
 
-    init(journal: SimulatedDisk, events: [JobEvent]) { (self.journal, self.events) = (journal, events) }
+    init(archive: SimulatedDisk, events: [JobEvent]) {
+        self.archive = archive
+        self.events = events
+    }
 
     /// Returns the whole backup.
     mutating func complete(_ start: [UInt8], settings: EngineSettings, _ random: inout SplitMix64) throws -> [UInt8] {
-        let source = try FolderArchive(on: journal, cluster: BlockCodec.clusterTag(settings.cluster))
-        let options = JournalOptions(maxBytes: 1 << 19)
+        let source = try FolderArchive(on: archive, cluster: BlockCodec.clusterTag(settings.cluster))
+        let options = ArchiveOptions(maxBytes: 1 << 19)
         let bytes = try source.appended(to: start)
-        let (disk, limit) = (SimulatedDisk(), random.below(2) == 0 ? nil : random.below(UInt64(events.count) + 1))
+        let disk = SimulatedDisk()
+        let limit = random.below(2) == 0 ? nil : random.below(UInt64(events.count) + 1)
         var replay = BackupReplay(until: limit.map { .position($0) }, settings: settings) { () throws(EventLogError) in
             try RestoredArchive(on: disk, cluster: "restored", options: options, finished: options)
         } details: {
@@ -35,31 +39,33 @@ struct ArchiveBackupCheck {
             return bytes
         }
         disk.crash(using: &random)
-        let restored = try JournalService(on: disk, cluster: "restored", options: options, finished: options)
+        let restored = try ArchiveService(on: disk, cluster: "restored", options: options, finished: options)
         if backup.state.machine.hasArchive { try check(restored, backup) }
         return bytes
     }
 
-    private mutating func check(_ restored: JournalService, _ backup: BackupReplay.Contents) throws(Violation) {
+    private mutating func check(_ restored: ArchiveService, _ backup: BackupReplay.Contents) throws(Violation) {
         let end = backup.state.machine.lastPosition + 1
         for (part, archived) in backup.archive.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
             var plan = backup.state.machine.archive[part].flatMap { $0.isKept ? $0 : nil } ?? ArchivePlan()
             plan.begin(at: archived.first)
-            let held = restored.held(part)
-            guard held.ranges.last?.upperBound ?? 0 <= end, plan.kept(before: end).subtracting(held).size <= archived.missing
+            let readable = restored.readable(part)
+            guard readable.ranges.last?.upperBound ?? 0 <= end,
+                plan.kept(before: end).subtracting(readable).size <= archived.missing
             else {
-                throw Violation("a restore through \(end - 1) has the \(part.contents) of \(held), and the backup \(archived)")
+                throw Violation(
+                    "a restore through \(end - 1) has the \(part.contents) of \(readable), and the backup \(archived)")
             }
         }
-        for range in restored.held(.events).ranges {
-            let question = JournalQuestion.forward(from: range.lowerBound, end: range.upperBound, board: nil, JobFilter())
+        for range in restored.readable(.events).ranges {
+            let question = ArchiveQuestion.forward(from: range.lowerBound, end: range.upperBound, board: nil, JobFilter())
             guard case .events(let found, let next) = restored.answer(question),
                 found.elementsEqual(events[Int(range.lowerBound) - 1..<Int(next) - 1])
             else { throw Violation("a restore has other events at \(range)") }
         }
         let ofBoard = events.filter { $0.board == SimulatedResults.board }
         let purged = Set(ofBoard.filter { $0.kind == .purged }.map(\.job))
-        for event in ofBoard where event.kind == .consumed && restored.held(.finished).contains(event.position) {
+        for event in ofBoard where event.kind == .consumed && restored.readable(.finished).contains(event.position) {
             guard let id = event.job, !purged.contains(id) else { continue }
             let search = FinishedSearch(board: event.board, keys: [.job(.init(id: id))])
             guard

@@ -66,7 +66,8 @@ struct BackupCheck {
             try RestoreMarker.set(on: disk)
             return disk
         }
-        var (replay, rest) = (BackupReplay(settings: settings, archive: { nil }, details: folder), bytes[...])
+        var replay = BackupReplay(settings: settings, archive: { nil }, details: folder)
+        var rest = bytes[...]
         while case let piece = rest.prefix(1 + Int(random.below(8192))), !piece.isEmpty {
             try replay.take(Array(piece))
             rest = rest.dropFirst(piece.count)
@@ -78,7 +79,8 @@ struct BackupCheck {
     private mutating func restore(_ bytes: [UInt8]) throws -> BoardMachine {
         let generation = Generation(now: 1_800_000_000_000, mark: 0)
         let disk = SimulatedDisk()
-        var (isDone, calls) = (false, 150 as UInt64)
+        var isDone = false
+        var calls = 150 as UInt64
         repeat {
             disk.callsUntilPowerLoss = Int(random.below(exchange(&calls, with: 2 * calls)))
             do {

@@ -202,6 +202,23 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case stepsShownToOldWorkers = "steps_shown_to_old_workers"
     /// Entries after which a job waited for a newer worker.
     case jobsSetAside = "jobs_set_aside"
+    case postsWithSignals = "posts_with_signals"
+    case successors
+    /// Those that are born in the trash.
+    case futileSuccessors = "futile_successors"
+    case requestsAnswered = "requests_answered"
+    case asksResumed = "asks_resumed"
+    case valuesRepeated = "values_repeated"
+    case gapsEmitted = "gaps_emitted"
+    case stepsFailed = "steps_failed"
+    case stepBackoffsEnded = "step_backoffs_ended"
+    /// What followers and askers were told.
+    case valuesVoided = "values_voided"
+    case dropsTold = "drops_told"
+    case jobsFollowed = "jobs_followed"
+    case answersRead = "answers_read"
+    case requestsUnanswered = "requests_unanswered"
+    case readersWoken = "readers_woken"
 
     /// The first point that is observed, not injected.
     private static let firstSeen = CoveragePoint.starts

@@ -88,7 +88,8 @@ enum EmptyClaimCheck {
     }
 
     private static func last(of jobs: [Ready], before time: UInt64) -> Ready? {
-        var (low, high) = (0, jobs.count)
+        var low = 0
+        var high = jobs.count
         while low < high {
             let middle = (low + high) / 2
             if jobs[middle].from < time { low = middle + 1 } else { high = middle }

@@ -41,7 +41,8 @@ struct FlowCheck {
         guard event.board == SimulatedFlow.board else { return }
         guard let id = event.job else {
             if let rule = changes.removeValue(forKey: event.position) {
-                (policies[rule.pattern], lastClaims) = (rule.policy, [:])
+                policies[rule.pattern] = rule.policy
+                lastClaims = [:]
             }
             let words = event.failure?.split(separator: " ") ?? []
             if words.first == "schedule" { unbroken.remove(String(words[1])) }
@@ -124,7 +125,8 @@ struct FlowCheck {
         if let group = job.afterGroup { throw violation("group \(group) has not been empty") }
         if !job.after.isEmpty { coverage.add(.dependantsClaimed) }
         guard let group = job.group else { return }
-        let (policy, running) = (policy(of: group), count(group, .claimed))
+        let policy = policy(of: group)
+        let running = count(group, .claimed)
         guard running < policy.running ?? .max else { throw violation("group \(group) has \(running) running") }
         if running + 1 == policy.running { coverage.add(.groupsAtLimit) }
         if policy.order == .fifo,

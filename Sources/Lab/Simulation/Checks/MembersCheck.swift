@@ -12,7 +12,8 @@ struct MembersCheck: Sendable {
 
     init(founders: [NodeID]) {
         self.founders = Configuration(voters: founders)
-        (committed, current) = (self.founders, [self.founders])
+        committed = self.founders
+        current = [self.founders]
     }
 
     mutating func written(_ entry: Entry) {

@@ -55,7 +55,8 @@ struct ResultCheck {
 
     private mutating func add(_ job: NewJob, poster: JobID?) {
         var known = Known()
-        (known.isPart, known.isAfterGroup) = (job.group != nil, job.afterGroup != nil)
+        known.isPart = job.group != nil
+        known.isAfterGroup = job.afterGroup != nil
         for id in job.after where !known.singles.contains(id) { known.singles.append(id) }
         if let poster, known.singles.isEmpty, !known.isAfterGroup { known.singles = [poster] }
         jobs[job.id] = known
@@ -74,7 +75,8 @@ struct ResultCheck {
         }
         switch event.kind {
         case .posted:
-            (job.position, job.isLive) = (event.position, true)
+            job.position = event.position
+            job.isLive = true
             if job.isAfterGroup, let last = parts.last, jobs[last]?.isLive == true { job.awaitedPart = parts.count - 1 }
             if job.isPart { parts.append(id) }
         case .claimed: claims[id] = (event.fence, event.time.adding(milliseconds: SimulatedResults.maxRun))
@@ -166,7 +168,8 @@ struct ResultCheck {
     func check(_ page: RelatedJobs, of id: JobID, from offset: Int, _ coverage: inout Coverage) throws(Violation) {
         func violation(_ text: String) -> Violation { Violation("the parents of job \(id) from \(offset) on \(text): \(page)") }
         guard let job = jobs[id], let total = page.total else { throw violation("have no total, or no job") }
-        let (size, end) = (total - job.singles.count, offset + page.jobs.count)
+        let size = total - job.singles.count
+        let end = offset + page.jobs.count
         guard size >= (job.awaitedPart == nil ? 0 : 1), size == 0 || job.isAfterGroup else { throw violation("are miscounted") }
         guard end > offset || total == 0, end <= total, (page.cursor == nil) == (end == total) else {
             throw violation("end in the wrong place")

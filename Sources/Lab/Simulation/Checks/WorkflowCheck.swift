@@ -118,8 +118,11 @@ struct WorkflowCheck {
             }
             guard known.wasReset || found.count == known.signals.count else { throw Violation("job \(id) has lost a signal") }
             progress += job.steps.count - known.steps.count
-            (known.steps, known.signals, known.wasReset) = (job.steps, Set(found), false)
-            (known.wasRestored, known.hasUnread) = (false, !job.signals.isEmpty)
+            known.steps = job.steps
+            known.signals = Set(found)
+            known.wasReset = false
+            known.wasRestored = false
+            known.hasUnread = !job.signals.isEmpty
             known.hasHandledFailure = job.errorRecording.isRequired && job.steps.contains { $0.state == .failed && $0.isHandled }
             if job.hold != nil { coverage.add(.workflowsHeld) }
             jobs[id] = known
@@ -144,7 +147,8 @@ struct WorkflowCheck {
         let orders = steps.map(\.order).filter { $0 != 0 }
         guard Set(orders).count == orders.count else { throw Violation("two steps of job \(id) have the same order") }
         for var (old, new) in zip(known.steps, steps) where old != new {
-            (old.isUnhandled, new.isUnhandled) = (false, false)
+            old.isUnhandled = false
+            new.isUnhandled = false
             old.isHandled = old.isHandled || new.isHandled && new.state == old.state
             let isOpenToRestores = old.state != .done || old.isLate || old.attemptOf != nil
             let mayReopen = known.wasRestored && isOpenToRestores && (old.kind != .value || old.state == .failed)

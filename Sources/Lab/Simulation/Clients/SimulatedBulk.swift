@@ -17,9 +17,8 @@ struct SimulatedBulk {
         let number = random?.next() ?? 0
         var changes = JobChanges()
         // As with `set` of a single job, so that the history need not know delays.
-        (changes.priority, changes.notBefore) = (
-            JobPriority.allCases[Int(number >> 8 % 5)], JobTimestamp(milliseconds: 0)
-        )
+        changes.priority = JobPriority.allCases[Int(number >> 8 % 5)]
+        changes.notBefore = JobTimestamp(milliseconds: 0)
         let action =
             [.restore, .retry, .retry, .trash, .purge, .set(changes), .set(changes)][Int(number >> 16 % 7)] as BulkAction
         var want = BulkRequest(board: SimulatedClient.board, filter: JobFilter(), action: action)

@@ -34,10 +34,15 @@ extension SimulatedClient {
         /// The goals of an exchange; any other goal is its only part.
         var parts: [Goal] { if case .exchange(let parts) = self { parts } else { [self] } }
 
-        var isSignal: Bool { if case .board(.workflow(.signal)) = self { true } else { false } }
+        var isSignal: Bool {
+            switch self {
+            case .board(.workflow(.signal)), .board(.workflow(.send)): true
+            default: false
+            }
+        }
 
-        /// A post whose key another job has may change that job, and says that it posted nothing.
-        var mayChangeAnotherJob: Bool { if case .post(let job) = self { job.onConflict != .same } else { false } }
+        /// A post whose key another job has may change or signal that job, and says that it posted nothing.
+        var mayChangeAnotherJob: Bool { if case .post(let job) = self { job.onConflict != .same } else { isSignal } }
     }
 
     /// Nil for a read, and for opening a session.
@@ -68,7 +73,8 @@ extension SimulatedClient {
         case .purge(let job): return .purge(board: Self.board, job: job)
         case .set(let job, let priority):
             var changes = JobChanges()
-            (changes.priority, changes.notBefore) = (priority, JobTimestamp(milliseconds: 0))
+            changes.priority = priority
+            changes.notBefore = JobTimestamp(milliseconds: 0)
             return .set(board: Self.board, job: job, changes)
         case .release(let job, let toTrash): return .release(board: Self.board, job: job, reason: "taken away", toTrash: toTrash)
         case .openOwning(let token, let ttl):
@@ -82,7 +88,8 @@ extension SimulatedClient {
     func operation(for goal: Goal, called time: UInt64) -> Operation? {
         func operation(_ action: Operation.Action, _ job: JobID?, fence: UInt64? = nil) -> Operation {
             var operation = Operation(client: name, action, jobs: job.map { [$0] } ?? [], called: time)
-            (operation.who, operation.fence) = (name, fence)
+            operation.who = name
+            operation.fence = fence
             return operation
         }
         var new: Operation

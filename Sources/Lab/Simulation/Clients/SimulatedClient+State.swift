@@ -43,6 +43,7 @@ extension SimulatedClient {
         var flow: SimulatedFlow?
         var results: SimulatedResults?
         var workflows: SimulatedWorkflows?
+        var chats: SimulatedChats?
         var exchanges: SimulatedExchanges?
     }
 }

@@ -43,9 +43,11 @@ struct SimulatedClient {
     /// A new client without any knowledge takes its place.
     mutating func die() {
         deaths += 1
-        (session, sequence) = (0, 0)
+        session = 0
+        sequence = 0
         owning?.ended()
-        (jobs, bulk.last) = (KnownJobs(), nil)
+        jobs = KnownJobs()
+        bulk.last = nil
         endRequest()
         copies.number += 1
     }
@@ -71,10 +73,11 @@ struct SimulatedClient {
         if operations.contains(where: { $0?.changesBoard == true }) || chosen.isSignal { idempotency.chooseKey(for: who) }
     }
 
-    /// Sometimes, something to do on the boards of results and workflows.
+    /// Sometimes, something to do on the boards of results, workflows and chats.
     mutating func sideGoal() -> Goal? {
         let who = name
-        return choices.results?.goal(as: who) ?? choices.workflows?.command(as: who).map(Goal.board)
+        return choices.results?.goal(as: who)
+            ?? (choices.workflows?.command(as: who) ?? choices.chats?.command(as: who)).map(Goal.board)
     }
 
     /// Something to do with the jobs of the usual board.
@@ -113,9 +116,13 @@ struct SimulatedClient {
 
     /// The cluster has opened a session. Returns whether a request goes on in it.
     mutating func opened(_ number: UInt64) -> Bool {
-        (session, sequence, goal) = (number, 0, idempotency.takeGoal())
+        session = number
+        sequence = 0
+        goal = idempotency.takeGoal()
         guard goal != nil else { return false }
-        (sequence, copies.addressed, copies.open) = (1, AddressedTerm(), 0)
+        sequence = 1
+        copies.addressed = AddressedTerm()
+        copies.open = 0
         return true
     }
 
@@ -185,32 +192,42 @@ struct SimulatedClient {
         if lost < 4 { job.maxLostClaims = lost }
         if bulk.random != nil, id.high % 2 == 0 { job.tags = ["even"] }
         if choices.board != nil, id.low >> 24 % 4 == 0 {
-            (job.key, job.onConflict, job.delayMilliseconds) = ("key", .replace, nil)
+            job.key = "key"
+            job.onConflict = .replace
+            job.delayMilliseconds = nil
             if id.low >> 26 % 2 == 0 { job.keyUntil = .claimed }
         }
         return job
     }
 
     /// Called after all faults have ended, to claim and consume all remaining jobs.
-    mutating func chooseToDrain(_ random: inout SplitMix64, hasWorkflows: Bool, at time: UInt64) {
+    mutating func chooseToDrain(_ random: inout SplitMix64, at time: UInt64, hasJobs: (_ board: String) -> Bool) {
         operations = []
         owning?.chooseToDrain()
         if session == 0 { return openSession(&random) }
         let who = name
-        if hasWorkflows, let command = choices.workflows?.commandToDrain(as: who) { return begin(.board(command), at: time) }
+        if hasJobs(SimulatedWorkflows.board), let command = choices.workflows?.commandToDrain(as: who) {
+            return begin(.board(command), at: time)
+        }
+        if hasJobs(SimulatedChats.board), let command = choices.chats?.commandToDrain(as: who) {
+            return begin(.board(command), at: time)
+        }
         guard let claim = jobs.held.popLast() else { return begin(.claimNext(count: 4, lease: 5000, name: nil), at: time) }
         begin(.consume(claim.job, fence: claim.fence, followUp: nil), at: time)
     }
 
     /// Starts the goal's operations for the history and gives it a sequence number.
     private mutating func begin(_ goal: Goal, at time: UInt64) {
-        (self.goal, copies.addressed, copies.open) = (goal, AddressedTerm(), 0)
+        self.goal = goal
+        copies.addressed = AddressedTerm()
+        copies.open = 0
         operations = goal.parts.map { operation(for: $0, called: time) }
         if command(for: goal) != nil { sequence += 1 }
     }
 
     mutating func endRequest() {
-        (goal, operations) = (nil, [])
+        goal = nil
+        operations = []
         idempotency.endRequest()
     }
 

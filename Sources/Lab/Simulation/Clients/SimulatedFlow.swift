@@ -28,7 +28,8 @@ struct SimulatedFlow {
             let name = random.below(3) == 0 ? pick(SimulatedClient.names) : nil
             var want = ClaimNext(board: Self.board, who: who, count: pick([1, 1, 3]), leaseMilliseconds: 800, name: name)
             if let name, random.below(2) == 0 {
-                (want.name, want.names) = (nil, SimulatedClient.names.filter { $0 != name } + ["unused"])
+                want.name = nil
+                want.names = SimulatedClient.names.filter { $0 != name } + ["unused"]
             }
             return .claimNext(want)
         case ..<58: return .post(board: Self.board, jobs: (0...random.below(3)).map { _ in newJob() })

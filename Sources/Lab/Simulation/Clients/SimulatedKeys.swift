@@ -30,7 +30,8 @@ struct SimulatedKeys {
     mutating func changeSession(during goal: SimulatedClient.Goal, always: Bool) -> SplitMix64? {
         guard text != nil, postponed == nil, changes < Self.maxChanges, always || random?.below(3) == 0 else { return nil }
         changes += 1
-        (postponed, hasEarlierCopies) = (goal, true)
+        postponed = goal
+        hasEarlierCopies = true
         return random.map { SplitMix64(seed: $0.state ^ UInt64(changes)) }
     }
 
@@ -39,5 +40,9 @@ struct SimulatedKeys {
         return postponed
     }
 
-    mutating func endRequest() { (text, postponed, hasEarlierCopies) = (nil, nil, false) }
+    mutating func endRequest() {
+        text = nil
+        postponed = nil
+        hasEarlierCopies = false
+    }
 }

@@ -34,7 +34,8 @@ struct SimulatedResults {
         if let query = nextPage.take() { return .result(.flow(board: Self.board, query)) }
         guard isConfigured else {
             var settings = BoardSettings()
-            (settings.keepComplete, settings.firstBackoff) = (1, .milliseconds(50))
+            settings.keepComplete = 1
+            settings.firstBackoff = .milliseconds(50)
             return .board(.configure(board: Self.board, settings, resets: false))
         }
         if random.below(3) > 0, let claim = held.popLast() { return .board(work(on: claim)) }

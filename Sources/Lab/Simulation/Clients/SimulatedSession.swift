@@ -56,7 +56,10 @@ struct SimulatedSession {
     mutating func opened() { isOpen = token != nil }
 
     /// The client has closed the session, or was told that it has ended.
-    mutating func ended() { (token, isOpen) = (nil, false) }
+    mutating func ended() {
+        token = nil
+        isOpen = false
+    }
 
     mutating func got(_ claims: [Operation.Claim]) {
         if secret != nil { fences.formUnion(claims.map(\.fence)) }

@@ -21,7 +21,10 @@ struct SimulatedWorkflows {
     private var last: ClaimCredential?
     private var hasConfigured = false
 
-    init(seed: UInt64, isOld: Bool) { (random, self.isOld) = (SplitMix64(seed: seed), isOld) }
+    init(seed: UInt64, isOld: Bool) {
+        random = SplitMix64(seed: seed)
+        self.isOld = isOld
+    }
 
     /// Nil if the client is to work on another board.
     mutating func command(as who: String) -> Command? {
@@ -79,7 +82,8 @@ struct SimulatedWorkflows {
     private mutating func configure() -> Command {
         hasConfigured = true
         var settings = BoardSettings()
-        (settings.keepComplete, settings.firstBackoff) = (1, .milliseconds(50))
+        settings.keepComplete = 1
+        settings.firstBackoff = .milliseconds(50)
         return .configure(board: Self.board, settings, resets: false)
     }
 

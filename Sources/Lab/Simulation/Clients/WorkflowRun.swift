@@ -4,7 +4,9 @@ import Consensus
 /// One claim of a simulated workflow. A job's id determines its stages, so any worker can resume it.
 struct WorkflowRun {
     /// The names of jobs: those that clients post, their children, and their `on_trash`.
-    static let (parent, child, hook) = ("parent", "child", "hook")
+    static let parent = "parent"
+    static let child = "child"
+    static let hook = "hook"
 
     private enum Stage: CaseIterable {
         case value, sleep, signal
@@ -57,7 +59,8 @@ struct WorkflowRun {
     static func newJob(_ name: String, _ random: inout SplitMix64) -> NewJob {
         var job = NewJob(id: JobID.random(using: &random), name: name, details: [])
         // If memory is too short for its steps, lost claims end it.
-        (job.maxFailures, job.maxLostClaims) = (2, 3)
+        job.maxFailures = 2
+        job.maxLostClaims = 3
         job.isMaxFailuresDefault = random.below(2) == 0
         if name != hook, random.below(2) == 0 { job.onTrash = newJob(hook, &random) }
         return job
@@ -105,7 +108,8 @@ struct WorkflowRun {
         case _ where stage == .value:
             var pause = NewStep("$attempt:\(name):\(claim.fence ?? 0)", .attempt(of: name, error: Array("0".utf8)))
             pause.runMilliseconds = UInt32(random.below(3))
-            (want.steps, want.wait) = ([pause], StepWait([pause.name]))
+            want.steps = [pause]
+            want.wait = StepWait([pause.name])
         default: return nil
         }
         isOver = want.hold != nil || want.wait != nil

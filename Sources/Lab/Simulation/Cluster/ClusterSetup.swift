@@ -20,13 +20,15 @@ struct ClusterSetup {
         settings.replica.cacheBytes = 4 << 10
         settings.replica.appendBytes = 2 << 10
         settings.rememberedEvents = random.below(2) == 0 ? 64 : 100_000
-        if workload.hasJournals { settings.rememberedEvents = SimulatedJournal.rememberedEvents }
+        if workload.hasJournals { settings.rememberedEvents = SimulatedArchive.rememberedEvents }
         settings.snapshotBytes = (1 << 10) << random.below(5)
-        (settings.archiveInterval, settings.erasurePause) = (100, 3000)
+        settings.archiveInterval = 100
+        settings.erasurePause = 3000
         if workload.hasJournals, random.below(2) == 0 { settings.archiveQueueBytes = 256 << Int(random.below(8)) }
         // In format 3, a floor would take the place of a tombstone, and delete other jobs too.
         if plan.firstFormat >= .four {
-            (settings.limits.tombstones, settings.limits.listedPurges) = (1, 1 << Int(random.below(8)))
+            settings.limits.tombstones = 1
+            settings.limits.listedPurges = 1 << Int(random.below(8))
         }
         settings.leastMovedResult = 1
         settings.limits.timersPerBlock = 4
@@ -37,17 +39,27 @@ struct ClusterSetup {
         settings.limits.namesAtOnce = Int(random.below(4))
         settings.nameRecords = 1 + Int(random.below(3))
         // A third of the runs put off snapshots. A draw of its own would change the run of every seed.
-        if settings.nameRecords == 1 { (settings.backlog.bytes, settings.backlog.minBlockBytes) = (2 << 10, 0) }
+        if settings.nameRecords == 1 {
+            settings.backlog.bytes = 2 << 10
+            settings.backlog.minBlockBytes = 0
+        }
         // No key gets old enough in a run to be forgotten.
         settings.limits.idempotencyKeys = 8 << Int(random.below(7))
         settings.limits.bulkChanges = 1 + Int(random.below(4))
         // They take memory, of which some nodes have little.
-        (settings.limits.bulkOperations, settings.limits.endedBulkOperations) = (6, 2)
+        settings.limits.bulkOperations = 6
+        settings.limits.endedBulkOperations = 2
         if workload.hasExchanges, random.below(3) == 0 {
-            (settings.limits.exchangeBytes, settings.limits.exchangeKeptBytes) = (300 << Int(random.below(4)), 400)
+            settings.limits.exchangeBytes = 300 << Int(random.below(4))
+            settings.limits.exchangeKeptBytes = 400
         }
         // Half of the children's results are referenced.
         if workload.hasWorkflows { settings.limits.copiedResultBytes = 3 }
+        if workload.hasConversations, random.below(3) == 0 {
+            settings.limits.jobOutputBytes = 600
+            settings.limits.outputBytes = 1000 << Int(random.below(3))
+            settings.limits.outputBytesPerSecond = 60_000
+        }
         if plan.smallBudgets > 0 { settings.drawSmallBudgets(from: plan.smallBudgets) }
         self.settings = settings
         segmentBytes = random.below(2) == 0 ? 16 << 10 : 64 << 10

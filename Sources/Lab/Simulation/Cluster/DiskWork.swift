@@ -36,6 +36,8 @@ struct DiskWork {
 
     /// The process has ended.
     mutating func drop() {
-        (writes, isSyncing, snapshot) = ([], false, nil)
+        writes = []
+        isSyncing = false
+        snapshot = nil
     }
 }

@@ -17,7 +17,7 @@ enum ScheduledEvent {
     case repairTick(node: Int, incarnation: UInt64)
     indirect case combine(node: Int, incarnation: UInt64, BlockCombination)
     indirect case snapshotWork(node: Int, incarnation: UInt64, SnapshotWork)
-    indirect case journal(node: Int, incarnation: UInt64, JournalTask)
+    indirect case archive(node: Int, incarnation: UInt64, ArchiveTask)
     case details(node: Int, incarnation: UInt64, SimulatedDetails.Lane)
     case reply(client: Int, number: UInt64, bytes: [UInt8])
     case request(to: Int, client: Int, number: UInt64, bytes: [UInt8], connection: UInt64)
@@ -25,6 +25,7 @@ enum ScheduledEvent {
     case heartbeatTurn(Int)
     case watchTurn(Int)
     case watchReply(watcher: Int, connection: UInt64, bytes: [UInt8])
+    case readerTurn(Int)
     case hostileTurn
     case disconnect(node: Int, connection: UInt64)
     /// A running node's folder grows older.

@@ -46,7 +46,7 @@ extension SimulatedCluster {
     mutating func checkBackPressure(_ error: JobboardError, for goal: SimulatedClient.Goal) throws {
         guard error.message.contains(Budget.journalQueueBytes.name) else { return }
         switch goal {
-        case .post, .consume, .board(.post), .board(.consume): report.coverage.add(.writesHeldBack)
+        case .post, .consume, .board(.post), .board(.consume), .board(.workflow(.send)): report.coverage.add(.writesHeldBack)
         default: throw Violation("\(goal) is refused because the archives are slow")
         }
     }
@@ -59,7 +59,8 @@ extension SimulatedCluster {
             throw Violation("a bulk purge has ended without job \(job)")
         }
         // Schedules may go on posting.
-        let (deadline, events) = (time + Self.archiveTime, checker.reference.events)
+        let deadline = time + Self.archiveTime
+        let events = checker.reference.events
         while let fault = inService.lazy.compactMap({ [self] in faultOfArchive(at: $0, events) }).first {
             guard time < deadline else { throw Violation(fault) }
             try advance(until: time + 500_000)
@@ -67,8 +68,9 @@ extension SimulatedCluster {
     }
 
     private func faultOfArchive(at node: Int, _ events: [JobEvent]) -> String? {
-        let (machine, name) = (checker.reference.state.machine, "the archive of node \(nodes[node].id)")
-        guard let service = nodes[node].journal.service, let ofEvents = machine.archive[.events],
+        let machine = checker.reference.state.machine
+        let name = "the archive of node \(nodes[node].id)"
+        guard let service = nodes[node].archive.service, let ofEvents = machine.archive[.events],
             let ofJobs = machine.archive[.finished]
         else { return "\(name) has no plan" }
         for part in ArchivePart.allCases {
@@ -83,7 +85,7 @@ extension SimulatedCluster {
         let retired = PerPart { service.files(of: $0)?.retired ?? 0 }
         // The newest ones are only in memory.
         var position = max(1, retired.events)
-        while Int(position) + SimulatedJournal.rememberedEvents <= events.count {
+        while Int(position) + SimulatedArchive.rememberedEvents <= events.count {
             if !ofEvents.keeps(position) {
                 position += 1
                 continue
@@ -109,7 +111,7 @@ extension SimulatedCluster {
 
     /// A job in the node's files that was purged up to a position, unless neither its mark nor the ledger can tell.
     func purgedJob(at node: Int, through position: UInt64) -> JobID? {
-        guard let service = nodes[node].journal.service, let plan = checker.reference.state.machine.archive[.finished] else {
+        guard let service = nodes[node].archive.service, let plan = checker.reference.state.machine.archive[.finished] else {
             return nil
         }
         let events = checker.reference.events.prefix(Int(position)).filter { $0.board == SimulatedResults.board }
@@ -124,7 +126,7 @@ extension SimulatedCluster {
     }
 
     /// Nil in a hole. Only this position is searched, so no mark hides the record.
-    func stored(_ id: JobID, at position: UInt64, in service: JournalService) -> FinishedJob?? {
+    func stored(_ id: JobID, at position: UInt64, in service: ArchiveService) -> FinishedJob?? {
         let search = FinishedSearch(board: SimulatedResults.board, keys: [.job(.init(id: id))])
         guard case .finished(let found, _, _) = service.answer(.finished(search, SearchRange(position..<position + 1))) else {
             return nil

@@ -18,7 +18,7 @@ extension SimulatedCluster {
         switch random.below(10) {
         case 0, 1: stallArchives()
         case 2:
-            nodes[node].journal.disk.failNext(random.below(2) == 0 ? .write : .sync)
+            nodes[node].archive.disk.failNext(random.below(2) == 0 ? .write : .sync)
             trace.note(time, "a call on the archive of node \(nodes[node].id) will fail")
         case 3...6 where setup.workload.hasShortArchives:
             for other in nodes.indices where other == node || random.below(3) == 0 {
@@ -33,7 +33,7 @@ extension SimulatedCluster {
     private mutating func stallArchives() {
         for node in nodes.indices where random.below(3) > 0 {
             let duration = 1 + random.below(random.below(3) == 0 ? 3_000_000 : 500_000)
-            nodes[node].journal.queues.stalledUntil = max(nodes[node].journal.queues.stalledUntil, time + duration)
+            nodes[node].archive.queues.stalledUntil = max(nodes[node].archive.queues.stalledUntil, time + duration)
             plan(.work, at: node, after: duration)
             trace.note(time, "the archive of node \(nodes[node].id) hangs until \((time + duration) / 1000) ms")
         }
@@ -41,39 +41,39 @@ extension SimulatedCluster {
 
     /// Leaves little or no space on the disk of a node's archive.
     mutating func shorten(_ node: Int, for duration: UInt64) {
-        let disk = nodes[node].journal.disk
+        let disk = nodes[node].archive.disk
         disk.capacity = disk.usedSpace / (1 + random.below(2)) + random.below(8 << 10)
-        nodes[node].journal.shortUntil = time + duration
+        nodes[node].archive.shortUntil = time + duration
         checker.discards.nodes[node, default: .init()].wasShort = true
         plan(.endShortage, at: node, after: duration)
         trace.note(time, "the archive of node \(nodes[node].id) is short of space until \((time + duration) / 1000) ms")
     }
 
     mutating func endArchiveFaults(at node: Int) {
-        nodes[node].journal.disk.capacity = .max
-        nodes[node].journal.disk.forgetFailures()
-        nodes[node].journal.queues.stalledUntil = 0
+        nodes[node].archive.disk.capacity = .max
+        nodes[node].archive.disk.forgetFailures()
+        nodes[node].archive.queues.stalledUntil = 0
         plan(.work, at: node, after: 1)
     }
 
     /// Damages a file of the node's archive, or gives it a new disk. A minority's loss is one that other voters can make up for.
     private mutating func loseArchive(of node: Int) throws {
-        guard let own = nodes[node].journal.service else { return }
+        guard let own = nodes[node].archive.service else { return }
         let voters = nodes.indices.filter { $0 != node && checker.members.committed.finalVoters.contains(nodes[$0].id) }
-        var only = PerPart(own.held)
-        for other in voters where !nodes[other].journal.disk.isCorrupt {
-            let journal = nodes[other].journal
-            guard let service = journal.service, journal.disk.capacity == .max else { continue }
-            if !journal.queues.isSyncing, !journal.disk.isToFail(.sync) {
+        var only = PerPart(own.readable)
+        for other in voters where !nodes[other].archive.disk.isCorrupt {
+            let archive = nodes[other].archive
+            guard let service = archive.service, archive.disk.capacity == .max else { continue }
+            if !archive.queues.isSyncing, !archive.disk.isToFail(.sync) {
                 _ = service.carryOut(.sync)
                 try noteDurable(at: other)
             }
-            let durable = try journal.durable()
-            for part in ArchivePart.allCases { only[part].subtract(durable[part].intersection(service.held(part))) }
+            let durable = try archive.durable()
+            for part in ArchivePart.allCases { only[part].subtract(durable[part].intersection(service.readable(part))) }
         }
         guard only == PerPart(all: RangeSet()) else { return }
-        for part in ArchivePart.allCases { checker.discards.taken[part].formUnion(own.held(part)) }
-        let disk = nodes[node].journal.disk
+        for part in ArchivePart.allCases { checker.discards.taken[part].formUnion(own.readable(part)) }
+        let disk = nodes[node].archive.disk
         let files = try disk.list().sorted().filter { disk.contents($0)?.isEmpty == false }
         if random.below(2) == 0, let file = files.randomElement(using: &random) {
             report.coverage.add(.archivesDamaged)
@@ -90,7 +90,8 @@ extension SimulatedCluster {
     // MARK: Operators
 
     private mutating func maintain(_ node: Int) throws {
-        let (machine, leader) = (checker.reference.state.machine, self.leader.map { Int($0.id.rawValue) - 1 } ?? node)
+        let machine = checker.reference.state.machine
+        let leader = self.leader.map { Int($0.id.rawValue) - 1 } ?? node
         let part = ArchivePart.allCases[Int(random.below(2))]
         switch random.below(4) {
         case 0: try ask(.declareLost, at: leader, times: 20)

@@ -14,18 +14,23 @@ extension SimulatedCluster {
                 default: (.set, .unclaimed)
                 }
             var operation = Operation(client: "bulk-\(event.bulk ?? 0)", action, jobs: [job], called: time)
-            (operation.returned, operation.answer) = (time, .done(state: state))
+            operation.returned = time
+            operation.answer = .done(state: state)
             checker.record.ended(operation)
         }
     }
 
     /// The faults have ended, so bulk operations must go on until they end.
     mutating func awaitEndOfBulk() throws {
-        var (examined, movedAt) = (0, time)
+        var examined = 0
+        var movedAt = time
         while checker.reference.state.machine.runningBulkOperations > 0 {
             try advance(until: time + 50_000)
             let now = checker.reference.state.machine.bulkOperations.reduce(0) { $0 + $1.examined }
-            if now != examined { (examined, movedAt) = (now, time) }
+            if now != examined {
+                examined = now
+                movedAt = time
+            }
             guard time < movedAt + 5_000_000 else {
                 throw Violation("\(checker.reference.state.machine.runningBulkOperations) bulk operations stand still")
             }

@@ -17,8 +17,8 @@ extension SimulatedCluster {
             // Begin nothing new, so that the nodes' states can be compared.
             case .healing: return
             case .draining:
-                let hasWorkflows = checker.reference.state.machine.count(board: SimulatedWorkflows.board, state: nil) > 0
-                clients[client].chooseToDrain(&random, hasWorkflows: hasWorkflows, at: time)
+                let machine = checker.reference.state.machine
+                clients[client].chooseToDrain(&random, at: time) { machine.count(board: $0, state: nil) > 0 }
             }
             for part in clients[client].goal?.parts ?? [] {
                 switch part {
@@ -106,6 +106,7 @@ extension SimulatedCluster {
 
     /// Delivers a node's answer to a client or a watcher.
     mutating func reply(_ reference: ClientReference, _ response: Response) throws {
+        if SimulatedReader.connections.contains(reference.connection) { return try replyToReader(reference, response) }
         guard reference.connection < WatcherTable.firstConnection else { return try replyToWatcher(reference, response) }
         if let client = heartbeatClient(of: reference.connection) {
             return try heartbeatAnswered(client, reference.request, response)
@@ -175,7 +176,7 @@ extension SimulatedCluster {
             try take(outcome, for: goal, client)
         case .count, .boards, .board, .bulkOperations, .bulkPreview, .explanation, .claimExplanation, .sessions, .entities,
             .status, .digest, .ready, .alive,
-            .watching, .events, .history, .caller, .backup:
+            .watching, .events, .history, .caller, .backup, .output, .request:
             throw Violation("client \(client) got an answer to a different request: \(response)")
         }
     }

@@ -14,14 +14,14 @@ extension SimulatedCluster {
     }
 
     mutating func noteDurable(at node: Int) throws {
-        let durable = try nodes[node].journal.durable()
+        let durable = try nodes[node].archive.durable()
         for part in ArchivePart.allCases {
             checker.discards.nodes[node, default: .init()].everDurable[part].formUnion(durable[part])
         }
     }
 
     mutating func checkDiscards(at node: Int) throws {
-        for (part, discard) in exchange(&nodes[node].journal.discards.all, with: []) {
+        for (part, discard) in exchange(&nodes[node].archive.discards.all, with: []) {
             try check(RangeSet(discard.positions), of: part, discardedFor: discard.reason, at: node)
         }
     }
@@ -31,10 +31,11 @@ extension SimulatedCluster {
     {
         let what = "node \(nodes[node].id) discards the \(part.contents) of \(positions) (\(reason))"
         trace.note(time, what)
-        let (machine, end) = (checker.reference.state.machine, positions.ranges.last?.upperBound ?? 0)
+        let machine = checker.reference.state.machine
+        let end = positions.ranges.last?.upperBound ?? 0
         switch reason {
         case .retention:
-            guard nodes[node].journal.options.maxBytes < SimulatedJournal.ampleBytes else {
+            guard nodes[node].archive.options.maxBytes < SimulatedArchive.ampleBytes else {
                 throw Violation("\(what) within its limits")
             }
             report.coverage.add(.archivesRetired)
@@ -53,17 +54,17 @@ extension SimulatedCluster {
             report.coverage.add(.archivesGivenUp)
             var rest = positions.subtracting(checker.discards.excused[part])
             for other in nodes.indices where other != node && !rest.isEmpty {
-                rest.subtract(try nodes[other].journal.durable()[part])
+                rest.subtract(try nodes[other].archive.durable()[part])
             }
             guard rest.isSubset(of: checker.discards.taken[part]) else {
                 throw Violation("\(what), but no other disk has \(rest)")
             }
             // A disk that was damaged a moment ago may not know that yet.
-            let isDamaged = nodes.indices.contains { $0 != node && nodes[$0].journal.disk.isCorrupt }
+            let isDamaged = nodes.indices.contains { $0 != node && nodes[$0].archive.disk.isCorrupt }
             checker.discards.excuse(isDamaged ? positions : positions.intersection(checker.discards.taken[part]), of: part)
         case .retiredElsewhere:
             let others = nodes.filter { $0.id != nodes[node].id }
-            guard others.contains(where: { $0.journal.options.maxBytes < SimulatedJournal.ampleBytes }) else {
+            guard others.contains(where: { $0.archive.options.maxBytes < SimulatedArchive.ampleBytes }) else {
                 throw Violation("\(what) to make room, although no node's limits say so")
             }
             checker.discards.excuse(positions, of: part)
@@ -85,9 +86,8 @@ extension SimulatedCluster {
     /// The log before a snapshot will be released, so the pages that the node has made of it must be safe.
     mutating func checkArchive(beforeSnapshotOf state: AppliedState, at node: Int) throws {
         guard let start = checker.discards.nodes[node]?.start, start <= state.machine.lastPosition else { return }
-        let (own, first) = (
-            checker.discards.nodes[node] ?? .init(), checker.reference.state.machine.archive[.finished]?.first ?? 0
-        )
+        let own = checker.discards.nodes[node] ?? .init()
+        let first = checker.reference.state.machine.archive[.finished]?.first ?? 0
         let made = RangeSet(start..<state.machine.lastPosition + 1).subtracting(RangeSet(0..<first))
         let open = [own.everDurable, own.discarded, checker.discards.taken, checker.discards.excused].reduce(made) {
             $0.subtracting($1.finished)
@@ -108,10 +108,10 @@ extension SimulatedCluster {
         let events = checker.reference.events.prefix(Int(erased) - 1).filter { $0.board == SimulatedResults.board }
         let purges = events.filter { $0.kind == .purged && $0.position >= checker.reference.state.machine.purges.start }
         for node in nodes where !purges.isEmpty && checker.members.committed.voters.contains(node.id) {
-            let files = try node.journal.copyOfFiles()
+            let files = try node.archive.copyOfFiles()
             for purge in purges {
                 guard let id = purge.job, let consume = events.first(where: { $0.job == id && $0.kind == .consumed }),
-                    case .some(.some) = stored(id, at: consume.position, in: files), node.journal.reportedEnd <= purge.position
+                    case .some(.some) = stored(id, at: consume.position, in: files), node.archive.reportedEnd <= purge.position
                 else { continue }
                 throw Violation("the purge of job \(id) is forgotten, but node \(node.id) has the job and knows nothing of that")
             }
@@ -123,20 +123,20 @@ extension SimulatedCluster {
         guard setup.workload.hasJournals, let first = checker.reference.state.machine.archive[.finished]?.first else { return }
         let staying = nodes.indices.filter { configuration.voters.contains(nodes[$0].id) }
         let areHeard = configuration.members.allSatisfy { replica.silence(of: $0) ?? .max < setup.settings.archiveInterval }
-        guard areHeard, staying.allSatisfy({ nodes[$0].journal.options.maxBytes == SimulatedJournal.ampleBytes }) else { return }
+        guard areHeard, staying.allSatisfy({ nodes[$0].archive.options.maxBytes == SimulatedArchive.ampleBytes }) else { return }
         for node in nodes.indices where configuration.oldVoters.contains(nodes[node].id) && !staying.contains(node) {
-            let shortUntil = nodes[node].journal.shortUntil
+            let shortUntil = nodes[node].archive.shortUntil
             guard shortUntil == 0 || time > shortUntil + 1_000_000, nodes[node].engine?.status.archive[.finished].isShort == false
             else { continue }
-            var only = try nodes[node].journal.durable().finished.subtracting(RangeSet(0..<first))
+            var only = try nodes[node].archive.durable().finished.subtracting(RangeSet(0..<first))
             only.subtract(checker.discards.taken.finished)
             // A file that it has just discarded is durable until the next sync. Discards have a check of their own.
-            if let held = nodes[node].journal.service?.held(.finished) { only.formIntersection(held) }
+            if let readable = nodes[node].archive.service?.readable(.finished) { only.formIntersection(readable) }
             for other in staying {
                 let known = checker.discards.nodes[other] ?? .init()
-                only.subtract(known.everDurable.finished.union(nodes[other].journal.service?.held(.finished) ?? RangeSet()))
+                only.subtract(known.everDurable.finished.union(nodes[other].archive.service?.readable(.finished) ?? RangeSet()))
                 // The leader goes by reports, which lack the newest positions.
-                only.remove(contentsOf: (nodes[other].journal.reportedEnds.first ?? 0)..<UInt64.max)
+                only.remove(contentsOf: (nodes[other].archive.reportedEnds.first ?? 0)..<UInt64.max)
             }
             guard only.isEmpty else {
                 throw Violation("node \(nodes[node].id) is removed with the only copy of the jobs of \(only)")

@@ -130,7 +130,8 @@ extension SimulatedCluster {
     ///
     /// At most a minority of the disks is corrupt at any time. A cluster of one node may lose its only copy.
     mutating func corrupt(_ node: Int) {
-        let (kind, offset) = (random.below(4), random.next())
+        let kind = random.below(4)
+        let offset = random.next()
         guard nodes[node].isRunning, !nodes[node].isDamaged else { return }
         guard mayDamage(node, ofAtLeast: 1) else { return }
         var files = nodes[node].log!.covered.filter { !$0.bytes.isEmpty }

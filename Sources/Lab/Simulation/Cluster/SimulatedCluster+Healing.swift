@@ -57,6 +57,7 @@ extension SimulatedCluster {
             try drain()
             try settle()
         } while openJobs > 0
+        try awaitReaders()
         try checkArchives()
         // That may have waited, and a schedule may have posted meanwhile.
         if inService.contains(where: { nodes[$0].engine?.state.index != checker.reference.state.index }) { try settle() }
@@ -73,10 +74,11 @@ extension SimulatedCluster {
             lastPosition: checker.reference.state.machine.lastPosition, details: checker.reference.details.byKey,
             random: SplitMix64(seed: report.seed, for: "backup"))
         let node = nodes[Int(check.random.below(UInt64(nodes.count)))]
-        let (folder, journal) = (node.disk.copy(), node.journal.disk.copy())
-        for disk in [folder, journal] { disk.crash(using: &check.random) }
+        let folder = node.disk.copy()
+        let archive = node.archive.disk.copy()
+        for disk in [folder, archive] { disk.crash(using: &check.random) }
         check.mayLackDetails = node.details.mayLackEnded
-        if node.journal.isKept { check.archive = ArchiveBackupCheck(journal: journal, events: checker.reference.events) }
+        if node.archive.isKept { check.archive = ArchiveBackupCheck(archive: archive, events: checker.reference.events) }
         if try check.run(on: folder) { report.coverage.add(.backupsTaken) }
         if check.archive?.wasChecked == true { report.coverage.add(.archivesRestored) }
     }
@@ -98,7 +100,10 @@ extension SimulatedCluster {
         var done = progress
         while openJobs > 0 {
             try advance(until: time + 200_000)
-            if progress > done { (done, doneAt) = (progress, time) }
+            if progress > done {
+                done = progress
+                doneAt = time
+            }
             guard time < doneAt + extraTime else {
                 throw Violation("no job has been consumed for too long, and \(openJobs) are left:\n\(description)")
             }
@@ -106,7 +111,9 @@ extension SimulatedCluster {
     }
 
     /// A workflow whose wake-up is lost stays open, and adds nothing to this.
-    private var progress: Int { report.consumed + checker.reference.workflows.progress }
+    private var progress: Int {
+        report.consumed + checker.reference.workflows.progress + checker.reference.conversations.progress
+    }
 
     /// Without those of `SimulatedFlow`, whose schedules go on posting, and of `SimulatedResults`.
     private var openJobs: Int {
@@ -134,6 +141,13 @@ extension SimulatedCluster {
         guard isAgreed else { throw Violation("no agreement at the end:\n\(description)") }
         guard watchersAreDone else { throw Violation("a watcher has not received all events at the end") }
         if let goal = clients.compactMap(\.goal).first { throw Violation("a client was never answered: \(goal)") }
+    }
+
+    /// Every job has ended, so every follower and asker must be told.
+    private mutating func awaitReaders() throws {
+        let deadline = time + Self.healingTime
+        while !readersAreDone, time < deadline { try advance(until: time + 50_000) }
+        guard readersAreDone else { throw Violation("a follower or an asker still waits at the end") }
     }
 
     /// Whether there is a leader and every node has applied the whole log.

@@ -35,6 +35,13 @@ struct HostileClients {
         let missing = "missing\(random.below(5))"
         let board = random.below(2) == 0 ? SimulatedClient.board : missing
         let wait = UInt32(random.below(4000))
+        if dice < 17 {
+            let job = knownJobs.last ?? JobID.random(using: &random)
+            let after = random.below(2) == 0 ? 0 : random.next() >> random.below(64)
+            let query = OutputQuery(board: board, job: job, after: after, limit: UInt32(random.below(3)))
+            return dice == 14
+                ? .waitForAnswer(board: board, request: missing, milliseconds: wait) : .follow(query, milliseconds: wait)
+        }
         if dice < 26 { return .waitForClaimable(board: board, milliseconds: wait) }
         if dice < 34 {
             let known = knownJobs.isEmpty ? nil : knownJobs[Int(random.below(UInt64(knownJobs.count)))]
@@ -48,9 +55,15 @@ struct HostileClients {
             // claim is refused.
             let hasSession = random.below(2) == 0
             if hasSession { want.board = missing }
+            let claim = ClaimCredential(board: board, job: knownJobs.last ?? JobID(high: 0, low: 0), who: "stranger")
+            let commands: [Command] = [
+                .exchange([.claimNext(want), .claimNext(want)]),
+                .workflow(.emit(EmitRequest(claim, first: last, values: [EmitRequest.Value(missing, json: [])]))),
+                .workflow(.send(SignalRequest(board: missing, to: .existing(.key("key")), name: "n", value: [], request: "r"))),
+            ]
             let call = SessionCommand(
                 session: random.below(3) + (hasSession ? 0 : 1 << 40), sequence: 1 + random.below(40), acknowledgedBelow: 1,
-                command: last % 5 == 0 ? .exchange([.claimNext(want), .claimNext(want)]) : .claimNext(want))
+                command: last % 3 == 0 ? commands[Int(last / 3 % 3)] : .claimNext(want))
             return .write(call, Sending(term: term, isRepeated: last % 2 == 0, waitMilliseconds: wait))
         }
         if dice < 64 { return .read(.explainClaim(ClaimNext(board: board, who: "stranger")), fresh: random.below(2) == 0) }

@@ -78,7 +78,8 @@ extension SimulatedCluster {
 
     mutating func addNode() {
         guard nodes.count < Self.maxNodes else { return }
-        let (id, node) = (NodeID(UInt64(nodes.count + 1)), nodes.count)
+        let id = NodeID(UInt64(nodes.count + 1))
+        let node = nodes.count
         nodes.append(Self.node(id, file: currentFile(for: id), seed: report.seed, plan, setup.workload, &random))
         trace.note(time, "node \(id) is installed")
         if setup.workload.hasShortArchives, phase == .faulty, random.below(4) > 0 { shorten(node, for: 10_000_000) }

@@ -24,7 +24,8 @@ extension SimulatedCluster {
         guard let most = nodes.indices.lazy.map({ nodes[$0].installed.memoryBytes }).max(), most > 0 else { return }
         let machine = engine.state.machine
         let unlimited = machine.sessionCount * StateCost.session + machine.owningSessionBytes + machine.idempotencyBytes
-        let used = machine.accountedBytes - unlimited - machine.retainedBytes - checker.reference.workflows.hooks * Self.hookBytes
+        let counted = machine.accountedBytes - machine.conversationBytes
+        let used = counted - unlimited - machine.retainedBytes - checker.reference.workflows.hooks * Self.hookBytes
         var overdraft = min(machine.pinnedBytes, Int(most) / 5 + machine.limits.completedBytes)
         overdraft += checker.mostTrashed * StateCost.trashing
         if machine.format.has(.movedResults), machine.archive[.finished] != nil { overdraft += Int(most) / 4 }

@@ -42,12 +42,12 @@ extension SimulatedCluster {
         try checkMajorityHasDetails()
         // This snapshot became durable just before the process died, so it was never reported.
         if let found = replica.snapshot { try checker.tookSnapshot(found, at: nodes[node].id) }
-        if let journal = nodes[node].journal.service {
+        if let archive = nodes[node].archive.service {
             checker.discards.nodes[node]?.start = nil
             try checkDiscards(at: node)
             // This is part of the start, so a pause that is planned for this time must not drop it.
             let pausedUntil = exchange(&nodes[node].faults.pausedUntil, with: 0)
-            try step(node, [.journal(.oldest(journal.oldest))])
+            try step(node, [.archive(.oldest(archive.oldest))])
             nodes[node].faults.pausedUntil = pausedUntil
         }
         // A node remembers the handshakes of its repair.
@@ -100,7 +100,7 @@ extension SimulatedCluster {
         report.coverage.add(.segmentRolls, max(0, nodes[node].segments - 1))
         if withPower { tearSnapshot(of: node) }
         nodes[node].stop()
-        nodes[node].journal.close(withPower: withPower)
+        nodes[node].archive.close(withPower: withPower)
         if withPower {
             crashDisk(node)
         } else {
@@ -168,8 +168,8 @@ extension SimulatedCluster {
             // A disk error may have ended the process, and the next one must not inherit its work.
             guard nodes[node].isRunning else { return }
         }
-        if nodes[node].journal.isKept, engine.state.machine.hasArchive, checker.discards.nodes[node]?.start == nil {
-            checker.discards.nodes[node, default: .init()].start = nodes[node].engine?.state.history.nextPosition
+        if nodes[node].archive.isKept, engine.state.machine.hasArchive, checker.discards.nodes[node]?.start == nil {
+            checker.discards.nodes[node, default: .init()].start = nodes[node].engine?.state.recentEvents.nextPosition
         }
         if engine.hasDeferredWork { planDeferredTurn(of: node) }
     }
@@ -219,7 +219,7 @@ extension SimulatedCluster {
                 at: node)
         case .takeSnapshot(let state, let last):
             // A state that has waited for the archive can only be saved.
-            try checkLoadable(nodes[node].journal.isKept ? engine.state : state, at: node)
+            try checkLoadable(nodes[node].archive.isKept ? engine.state : state, at: node)
             try checkArchive(beforeSnapshotOf: state, at: node)
             try promiseDetails(of: state, at: node)
             plan(.take(state, upTo: last), at: node)
@@ -228,7 +228,7 @@ extension SimulatedCluster {
         case .eraseLog: try eraseLog(at: node)
         case .raiseFolder(let format): try raiseFolder(of: node, to: format)
         case .backup: throw Violation("no client has asked for a backup")
-        case .journal(let work): try perform(work, at: node)
+        case .archive(let work): try perform(work, at: node)
         case .details(let work): perform(work, at: node)
         case .openSnapshot(let snapshot, let table): plan(.open(snapshot, table: table), at: node)
         case .storeChunk(let snapshot, let number, let bytes): plan(.put(snapshot, number: number, bytes), at: node)

@@ -54,7 +54,8 @@ extension SimulatedCluster {
         guard nodes[node].isRunning, !nodes[node].isDamaged, let copy = nodes[node].folder.keptCopy, mayDamage(node) else {
             return
         }
-        let (id, newest) = (nodes[node].id, nodes[node].log!.history.newest)
+        let id = nodes[node].id
+        let newest = nodes[node].log!.history.newest
         let copied = EventLog.history(on: copy)?.newest
         guard copied != newest, nodes.allSatisfy({ $0.id == id || $0.openings?.met[id.rawValue] == newest || isGone($0) })
         else { return }
@@ -87,7 +88,8 @@ extension SimulatedCluster {
         let isCut = network.cutLinks.contains(link(node, other)) || network.cutLinks.contains(link(other, node))
         guard !isCut, let first = nodes[node].openings, let second = nodes[other].openings else { return }
         if plan.memberChangeEvery > 0, try !agreeOnCluster(node, other) { return }
-        let (firstID, secondID) = (nodes[node].id, nodes[other].id)
+        let firstID = nodes[node].id
+        let secondID = nodes[other].id
         let meeting = Meeting(
             own: first.own, isMetAs: second.met[firstID.rawValue], other: second.own, met: first.met[secondID.rawValue])
         if case .lacks = meeting {

@@ -48,6 +48,10 @@ extension SimulatedCluster {
         switch (goal, outcome) {
         case (.consume, .refused(let error)) where error.code == .paused:
             throw Violation("client \(client) could not consume a job because of a pause")
+        case (.board(let command), _) where command.facts.board == SimulatedChats.board:
+            let mayBeShort = setup.workload.memoryScale > 0 || plan.fullDiskEvery > 0
+            try checker.reference.conversations.check(outcome, of: command, mayBeShort: mayBeShort)
+            clients[client].choices.chats?.took(outcome, of: command)
         case (_, .refused(let error)): return refused(client, error)
         case (.board(let command), _) where command.facts.board == SimulatedResults.board:
             clients[client].choices.results?.took(outcome)

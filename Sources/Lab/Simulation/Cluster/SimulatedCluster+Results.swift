@@ -22,7 +22,8 @@ extension SimulatedCluster {
 
     /// Judges the answer to a read of `SimulatedResults`.
     mutating func takeResult(_ response: Response, to query: Query, _ client: Int) throws(Violation) {
-        var (results, askedAt) = (checker.reference.results, clients[client].choices.results?.askedAt ?? 0)
+        var results = checker.reference.results
+        let askedAt = clients[client].choices.results?.askedAt ?? 0
         // Before format 5, a purge is lost with its mark.
         let machine = checker.reference.state.machine
         if mayHaveLostArchive { results.firstLastingPurge = machine.format >= .five ? machine.purges.start : .max }

@@ -11,7 +11,8 @@ extension SimulatedCluster {
     /// Corrupts one block on all disks, where the log must tell corruption from a torn tail. No byte is corrupt on two disks.
     /// Does nothing while any other data is corrupt.
     mutating func corruptEverywhere() {
-        let (choice, isRange) = (random.next(), random.below(3) == 0)
+        let choice = random.next()
+        let isRange = random.below(3) == 0
         guard nodes.count > 1, nodes.allSatisfy({ $0.isRunning && !$0.isDamaged && !$0.disk.isCorrupt }) else { return }
         let logs = nodes.map { $0.log! }
         let first = logs.map { $0.base.index + 1 }.max()!
@@ -98,9 +99,8 @@ extension SimulatedCluster {
         guard !hasLostOnlyCopy else { return }
         for node in nodes {
             guard let index = Self.lack(of: node) else { continue }
-            let (bases, snapshots) = (
-                nodes.map { $0.log?.base.index ?? 0 }, nodes.map { $0.engine?.replica.snapshot?.index ?? 0 }
-            )
+            let bases = nodes.map { $0.log?.base.index ?? 0 }
+            let snapshots = nodes.map { $0.engine?.replica.snapshot?.index ?? 0 }
             throw Violation(
                 "node \(node.id) still lacks entry \(index); logs begin after \(bases), snapshots are at \(snapshots)")
         }

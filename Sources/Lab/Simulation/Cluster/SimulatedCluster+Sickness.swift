@@ -51,9 +51,11 @@ extension SimulatedCluster {
     }
 
     private mutating func watch(_ trial: SicknessTrial, at victim: Int) throws {
-        let (end, id) = (time + SicknessTrial.length, nodes[victim].id)
+        let end = time + SicknessTrial.length
+        let id = nodes[victim].id
         var progress = (commit: LogIndex(0), at: time)
-        var (wasNamed, wasNoticed) = (false, false)
+        var wasNamed = false
+        var wasNoticed = false
         while time < end {
             try advance(until: time + 10_000)
             let engine = servingLeader
@@ -85,7 +87,8 @@ extension SimulatedCluster {
     }
 
     private mutating func checkElection(without leading: Int) throws {
-        let (term, end) = (leader?.term ?? 0, time + 20_000_000)
+        let term = leader?.term ?? 0
+        let end = time + 20_000_000
         nodes[leading].faults.pause(until: end)
         while leader?.term ?? 0 <= term, time < end { try advance(until: time + 10_000) }
         guard time < end else { throw Violation("nodes with slow disks can't elect a leader:\n\(description)") }

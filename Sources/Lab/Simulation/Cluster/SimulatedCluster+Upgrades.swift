@@ -47,7 +47,8 @@ extension SimulatedCluster {
         guard nodes[node].installed.formats != formats || needsFlag && plan.hasOldData else { return }
         trace.note(time, "node \(nodes[node].id) gets the version with formats \(formats)\(upgrades ? " and --upgrade" : "")")
         try loseProcess(node, withPower: false)
-        (nodes[node].installed.formats, nodes[node].installed.upgrades) = (formats, upgrades)
+        nodes[node].installed.formats = formats
+        nodes[node].installed.upgrades = upgrades
         // Sooner than after a crash.
         queue.plan(.start(node: node), at: time + 1000 * random.below(200))
     }

@@ -31,7 +31,7 @@ extension SimulatedCluster {
         if watchers[watcher].connection == 0 { return connect(watcher) }
         askForHistory(watcher)
         // More often once there are events that only the journal has.
-        let hasOldEvents = checker.reference.events.count > SimulatedJournal.rememberedEvents
+        let hasOldEvents = checker.reference.events.count > SimulatedArchive.rememberedEvents
         let moves = phase == .faulty && random.below(hasOldEvents ? 10 : 60) == 0
         guard moves || time - watchers[watcher].heardAt > Self.silence else { return }
         if moves { report.coverage.add(.watchesMoved) }
@@ -44,7 +44,7 @@ extension SimulatedCluster {
     private mutating func connect(_ watcher: Int) {
         let node = anyServer()
         // Where there is a journal, a watch can begin again with the first event.
-        if phase == .faulty, nodes[node].journal.isKept, nodes[node].journal.random.below(3) == 0 { watchers[watcher].next = 1 }
+        if phase == .faulty, nodes[node].archive.isKept, nodes[node].archive.random.below(3) == 0 { watchers[watcher].next = 1 }
         let connection = watchers.connect(watcher, to: node, at: time)
         watchers[watcher].hasArchive = checker.reference.state.machine.archive[.events] != nil
         var bytes: [UInt8] = []

@@ -84,6 +84,10 @@ package struct SimulatedCluster {
             if workload.hasWorkflows {
                 clients[client].choices.workflows = SimulatedWorkflows(seed: random.next(), isOld: client == 0)
             }
+            if workload.hasConversations {
+                clients[client].choices.chats = SimulatedChats(seed: random.next())
+                watchers.readers.append(SimulatedReader(random: SplitMix64(seed: random.next())))
+            }
             if workload.hasIdempotencyKeys { clients[client].idempotency.random = SplitMix64(seed: random.next()) }
             if workload.hasExchanges {
                 clients[client].choices.exchanges = SimulatedExchanges(random: SplitMix64(seed: random.next()))
@@ -107,9 +111,10 @@ package struct SimulatedCluster {
         _ id: NodeID, file: [NodeID], seed: UInt64, _ plan: FaultPlan, _ workload: Workload, _ random: inout SplitMix64
     ) -> SimulatedNode {
         var node = SimulatedNode(
-            id: id, journal: SimulatedJournal(workload, seed: seed, node: id), details: SimulatedDetails(seed: seed, node: id))
+            id: id, archive: SimulatedArchive(workload, seed: seed, node: id), details: SimulatedDetails(seed: seed, node: id))
         if workload.memoryScale > 0 { node.installed.memoryBytes = workload.memoryScale * ((9 + random.below(12)) << 10) }
-        let (skew, drift) = (plan.clockSkew, plan.clockDrift)
+        let skew = plan.clockSkew
+        let drift = plan.clockDrift
         if skew > 0 { node.clock.skew = Int64(random.below(2 * skew)) - Int64(skew) }
         if drift > 0 { node.clock.rate = 1000 - drift + random.below(2 * drift) }
         node.clock.skew += Int64(plan.clocksAhead)
@@ -140,6 +145,7 @@ package struct SimulatedCluster {
         for client in clients.indices { queue.plan(.clientTurn(client), at: 5000 + random.below(5000)) }
         for client in clients.indices where clients[client].owning != nil { queue.plan(.heartbeatTurn(client), at: 10_000) }
         for watcher in watchers.all.indices { queue.plan(.watchTurn(watcher), at: 5000 + random.below(500_000)) }
+        for reader in watchers.readers.indices { queue.plan(.readerTurn(reader), at: 10_000) }
         for fault in Fault.allCases { planFault(fault) }
         if plan.clocksAhead > 0 { queue.plan(.correctClocks, at: 500_000 + 1000 * (plan.clocksAhead / 60 % 4000)) }
         if plan.hostility > 0 { queue.plan(.hostileTurn, at: 20_000) }
@@ -202,7 +208,7 @@ package struct SimulatedCluster {
             }
             checker.freshReads.asked(request, reference, at: node, committed: checker.committed.count)
             try step(node, [.connectionOpened(connection)] + inputs)
-        case .journal(let node, let incarnation, let task): try perform(task, at: node, incarnation: incarnation)
+        case .archive(let node, let incarnation, let task): try perform(task, at: node, incarnation: incarnation)
         case .details(let node, let incarnation, let lane): try carryOut(lane, at: node, incarnation: incarnation)
         case .reply(let client, let number, let bytes):
             let (_, response) = try bytes.withUnsafeBytes { try ClientCodec.decodeResponse($0) }
@@ -213,6 +219,7 @@ package struct SimulatedCluster {
         case .watchReply(let watcher, let connection, let bytes):
             let (_, response) = try bytes.withUnsafeBytes { try ClientCodec.decodeResponse($0) }
             try takeWatchReply(watcher, connection, response)
+        case .readerTurn(let reader): try readerTurn(reader)
         case .hostileTurn: try hostileTurn()
         case .growth(let node): try growOlder(node)
         case .greeting(let node, let other): try greet(node, other)

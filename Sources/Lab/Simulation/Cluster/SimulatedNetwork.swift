@@ -38,7 +38,12 @@ struct SimulatedNetwork {
 
     private func pair(_ node: Int, _ other: Int) -> Int { link(min(node, other), max(node, other)) }
 
-    mutating func endCuts() { (cutLinks, cutDatagrams, cutStreams, slowLinks) = ([], [], [], [:]) }
+    mutating func endCuts() {
+        cutLinks = []
+        cutDatagrams = []
+        cutStreams = []
+        slowLinks = [:]
+    }
 
     // MARK: Streams
 
@@ -62,7 +67,10 @@ struct SimulatedNetwork {
     }
 
     /// Later frames don't wait for those that were sent on this link before.
-    mutating func dropFrames(on link: Int) { (streams[link], lastArrival[link]) = (nil, nil) }
+    mutating func dropFrames(on link: Int) {
+        streams[link] = nil
+        lastArrival[link] = nil
+    }
 
     // MARK: Datagrams
 

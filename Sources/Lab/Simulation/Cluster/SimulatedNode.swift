@@ -24,7 +24,7 @@ struct SimulatedNode {
     let id: NodeID
     let disk = SimulatedDisk()
     var truth = DurableTruth()
-    var journal: SimulatedJournal
+    var archive: SimulatedArchive
     var details: SimulatedDetails
     var folder = FolderHistory()
     var faults = NodeFaults()
@@ -63,9 +63,9 @@ struct SimulatedNode {
     /// Whether the disk lacks data that it should hold.
     var hasLost: Bool { folder.hasLost(disk) }
 
-    init(id: NodeID, journal: SimulatedJournal, details: SimulatedDetails) {
+    init(id: NodeID, archive: SimulatedArchive, details: SimulatedDetails) {
         self.id = id
-        self.journal = journal
+        self.archive = archive
         self.details = details
     }
 
@@ -86,21 +86,25 @@ struct SimulatedNode {
         // The old version refuses a raised folder, so the operator installs the new one again.
         let format = EventLog.format(on: disk.copy())
         if format ?? .one > installed.formats.upperBound { installed.formats = .oldestServed ... .newest }
-        (settings.oldestFormat, settings.newestFormat) = (installed.formats.lowerBound, installed.formats.upperBound)
+        settings.oldestFormat = installed.formats.lowerBound
+        settings.newestFormat = installed.formats.upperBound
         settings.upgrades = installed.upgrades
         incarnation += 1
-        defer { (folder.isBeginning, folder.lacking) = (false, nil) }
+        defer {
+            folder.isBeginning = false
+            folder.lacking = nil
+        }
         var random = SplitMix64(seed: seed, for: "operator")
         if random.below(8) == 0 { try expectRefusal(ofWrongFileFor: voters, settings, options, time, seed) }
         settings.disk.segmentBytes = options.segmentBytes
         let reserve = DiskReserve(on: disk, settings.disk)
-        try journal.open(sharing: disk.neighbour == nil ? nil : reserve)
+        try archive.open(sharing: disk.neighbour == nil ? nil : reserve)
         // The operator may or may not say that the folder was emptied.
         let isTold = random.below(2) == 0
         let found = try NodeRecovery.open(
             on: disk, node: id, voters: voters, settings: settings, options: options, chunkBytes: Self.chunkBytes,
             emptyLog: folder.isBeginning ? .beginning : folder.isEmptied && isTold ? .lost : .unexplained,
-            lacking: folder.lacking, journal: journal.service, reserve: reserve, seed: seed, now: moment(time))
+            lacking: folder.lacking, archive: archive.service, reserve: reserve, seed: seed, now: moment(time))
         guard case .whole(let node) = found else {
             if case .damaged(let repair) = found { self.repair = repair }
             folder.beginRepair()
@@ -162,7 +166,8 @@ struct SimulatedNode {
         engine = nil
         files = nil
         repair = nil
-        (details.service, details.queues) = (nil, [[], []])
+        details.service = nil
+        details.queues = [[], []]
         work.drop()
         // The disk drops planned failures when it is closed.
         faults.failingCall = nil
@@ -189,7 +194,8 @@ struct SimulatedNode {
 
     /// Records the opening of a peer's folder.
     func meet(_ peer: NodeID, _ opening: OpeningMark) throws {
-        let (known, written) = (openings?.met[peer.rawValue], disk.contents("superblock"))
+        let known = openings?.met[peer.rawValue]
+        let written = disk.contents("superblock")
         try repair?.meet(peer, opening)
         try log?.meet(peer.rawValue, opening)
         guard openings?.met[peer.rawValue] != known, disk.contents("superblock") == written else { return }

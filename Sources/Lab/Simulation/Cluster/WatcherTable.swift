@@ -6,6 +6,8 @@ struct WatcherTable {
     static let firstConnection: UInt64 = 1000
 
     private(set) var all = [SimulatedWatcher(), SimulatedWatcher()]
+    /// Those who watch single jobs: followers and askers, in runs with conversations.
+    var readers: [SimulatedReader] = []
     private var owners: [UInt64: Int] = [:]
     private var next = firstConnection
 

@@ -69,12 +69,17 @@ package struct DetailsTrial: Sendable {
         let nodes = mishap == .damageAlone ? 1 : 3
         return SimulatedCluster(seed: seed, nodes: nodes, plan: FaultPlan(), workload: .archiveOnly) { setup in
             setup.segmentBytes = 64 << 10
-            (setup.settings.snapshotBytes, setup.settings.backlog.bytes) = (8 << 10, .max)
-            (setup.settings.archiveQueueBytes, setup.settings.erasurePause) = (1 << 20, 0)
+            setup.settings.snapshotBytes = 8 << 10
+            setup.settings.backlog.bytes = .max
+            setup.settings.archiveQueueBytes = 1 << 20
+            setup.settings.erasurePause = 0
             setup.settings.limits.largeDetailsBytes = 100
-            (setup.settings.details.cacheBytes, setup.settings.details.batchBytes) = (8 << 10, 4 << 10)
-            (setup.settings.details.fileBytes, setup.settings.details.slackBytes) = (16 << 10, Self.slackBytes)
-            (setup.settings.details.scrubRate, setup.settings.disk.ampleBytes) = (1 << 10, 128 << 10)
+            setup.settings.details.cacheBytes = 8 << 10
+            setup.settings.details.batchBytes = 4 << 10
+            setup.settings.details.fileBytes = 16 << 10
+            setup.settings.details.slackBytes = Self.slackBytes
+            setup.settings.details.scrubRate = 1 << 10
+            setup.settings.disk.ampleBytes = 128 << 10
             if mishap == .fullFollowers { setup.segmentBytes = 256 << 10 }
         }
     }
@@ -96,7 +101,8 @@ package struct DetailsTrial: Sendable {
     private mutating func replaceBacklog(_ run: inout RoomRun) throws {
         for _ in 0..<60 { try post(4, &run) }
         try awaitCopies(&run)
-        let (away, count) = (run.followers[0], open.count)
+        let away = run.followers[0]
+        let count = open.count
         run.leave(UInt64(try run.leader().state.machine.largeDetailsBytes / 2), freeAt: away)
         try run.kill(away, forGood: true)
         while !open.isEmpty { try consume(takeJob(), &run) }
@@ -109,7 +115,8 @@ package struct DetailsTrial: Sendable {
     }
 
     private mutating func fillFollowers(_ run: inout RoomRun) throws {
-        let (leader, followers) = (try run.leaderOffset(), run.followers)
+        let leader = try run.leaderOffset()
+        let followers = run.followers
         for node in followers { run.leave(96 << 10, freeAt: node) }
         try run.pass(milliseconds: 200)
         try run.kill(followers[0], forGood: true)
@@ -138,7 +145,8 @@ package struct DetailsTrial: Sendable {
     }
 
     private mutating func loseRecord(_ run: inout RoomRun) throws {
-        let (lost, key) = (open[0], try run.leader().state.machine.detailsReferences[0].key)
+        let lost = open[0]
+        let key = try run.leader().state.machine.detailsReferences[0].key
         for node in run.runningNodes { try run.damage(node) { $0.key == key } }
         // Otherwise a scrub finds it before a worker does.
         if random.below(2) == 0 { try run.wait(for: "a hold") { $0.checker.reference.state.machine.heldCount > 0 } }
@@ -246,7 +254,8 @@ package struct DetailsTrial: Sendable {
 extension SimulatedNode {
     /// Those in its closed files.
     fileprivate func intactCopies(of setup: ClusterSetup) throws -> [DetailsCopy] {
-        let (disk, cluster) = (disk.copy(), BlockCodec.clusterTag(setup.settings.cluster))
+        let disk = disk.copy()
+        let cluster = BlockCodec.clusterTag(setup.settings.cluster)
         return try DetailsFile.numbers(on: disk).flatMap {
             try DetailsFile($0, on: disk, cluster: cluster, reading: .records).copies
         }

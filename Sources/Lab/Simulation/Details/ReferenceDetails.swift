@@ -12,7 +12,10 @@ struct ReferenceDetails {
     private var versions: [JobID: Set<[UInt8]?>] = [:]
 
     mutating func take(_ added: [LargeDetails], _ events: [JobEvent], in entry: LogIndex) {
-        for details in added { (byKey[details.key], entries[details.key]) = (details.bytes, entry) }
+        for details in added {
+            byKey[details.key] = details.bytes
+            entries[details.key] = entry
+        }
         for event in events where [.posted, .replaced, .continued].contains(event.kind) {
             if let job = event.job { versions[job, default: []].insert(byKey[event.position]) }
         }

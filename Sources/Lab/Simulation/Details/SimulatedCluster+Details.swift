@@ -31,7 +31,7 @@ extension SimulatedCluster {
         let count = nodes[node].details.random.below(4) == 0 ? 1 : waiting.count
         nodes[node].details.queues[lane.rawValue].removeFirst(count)
         if count < waiting.count { plan(lane, at: node) }
-        var reports: [DetailsReport] = []
+        var reports: [DetailsWorkResult] = []
         for work in waiting.prefix(count) {
             let files = nodes[node].detailsFiles
             if work.isDrop { nodes[node].details.putOffCopies() }
@@ -89,7 +89,8 @@ extension SimulatedCluster {
 
     /// What would survive a loss of power has every record that its snapshots name.
     private mutating func checkPromisedDetails(at node: Int, also coming: LogIndex? = nil) throws {
-        let (disk, cluster) = (nodes[node].disk.copy(), BlockCodec.clusterTag(setup.settings.cluster))
+        let disk = nodes[node].disk.copy()
+        let cluster = BlockCodec.clusterTag(setup.settings.cluster)
         disk.crash { _ in .old }
         let durable = try nodes[node].durableDetails(of: setup)
         let kept = try SnapshotStore(on: disk, cluster: cluster, chunkBytes: SnapshotContents.usualChunkBytes).indexes()
@@ -129,6 +130,6 @@ extension DetailsWork {
     fileprivate var isDrop: Bool { if case .drop = self { true } else { false } }
 }
 
-extension DetailsReport {
+extension DetailsWorkResult {
     fileprivate var isOfDamage: Bool { if case .damaged = self { true } else { false } }
 }

@@ -46,7 +46,8 @@ extension SimulatedCluster {
 extension SimulatedNode {
     /// The keys of the records that would survive a loss of power.
     func durableDetails(of setup: ClusterSetup) throws -> Set<UInt64> {
-        let (disk, cluster) = (disk.copy(), BlockCodec.clusterTag(setup.settings.cluster))
+        let disk = disk.copy()
+        let cluster = BlockCodec.clusterTag(setup.settings.cluster)
         disk.crash { _ in .old }
         return try DetailsFile.numbers(on: disk).reduce(into: []) { keys, number in
             keys.formUnion(try DetailsFile(number, on: disk, cluster: cluster, reading: .index).copies.map(\.key))

@@ -31,10 +31,18 @@ struct SimulatedDetails {
 
     init(seed: UInt64, node: NodeID) { random = SplitMix64(seed: seed, for: "details \(node)") }
 
-    mutating func lose() { (mayLack, mayLackEnded, promised) = (true, true, [:]) }
+    mutating func lose() {
+        mayLack = true
+        mayLackEnded = true
+        promised = [:]
+    }
 
     /// Unlike a loss, this is no excuse for a job that too few disks have.
-    mutating func putOffCopies() { (hasPutOffCopies, mayLackEnded, promised) = (true, true, [:]) }
+    mutating func putOffCopies() {
+        hasPutOffCopies = true
+        mayLackEnded = true
+        promised = [:]
+    }
 
     var isWhole: Bool { !mayLack && !hasPutOffCopies }
 
@@ -53,8 +61,12 @@ extension EngineSettings {
         details.cacheBytes = [0, 300, 4 << 10][Int(random.below(3))]
         details.fileBytes = 512 << Int(random.below(5))
         details.batchBytes = 64 << Int(random.below(7))
-        (details.slackBytes, details.scrubRate) = (random.below(2) << 11, 16)
+        details.slackBytes = random.below(2) << 11
+        details.scrubRate = 16
         details.countAsMemory = random.below(2) == 0
-        if random.below(3) == 0 { (details.unwrittenBytes, details.unreadBytes) = (4 << 10, 8 << 10) }
+        if random.below(3) == 0 {
+            details.unwrittenBytes = 4 << 10
+            details.unreadBytes = 8 << 10
+        }
     }
 }

@@ -149,7 +149,10 @@ package struct FaultPlan: Sendable, Equatable {
         if random.below(8) == 0 { unreadableSnapshots = 100 + random.below(800) }
         if random.below(8) == 0 { clocksAhead = 60_000 << random.below(8) }
         if random.below(5) == 0 { transferEvery = 100 + random.below(1500) }
-        if random.below(5) < 3 { (calmEvents, hasCalmUpgrade) = (1 + random.below(40), random.below(2) == 0) }
+        if random.below(5) < 3 {
+            calmEvents = 1 + random.below(40)
+            hasCalmUpgrade = random.below(2) == 0
+        }
         drawFormats(seed)
         drawMemberChanges(seed)
         if var random = SplitMix64(seed: seed, for: "archive", percent: 75) { archiveLossEvery = 50 + random.below(500) }
@@ -172,7 +175,8 @@ package struct FaultPlan: Sendable, Equatable {
         guard var random = SplitMix64(seed: seed, for: "members", percent: 20) else { return }
         memberChangeEvery = 30 + random.below(120)
         // These need all nodes to exist from the start, and to stay.
-        (sharedCorruptionEvery, clocksAhead) = (0, 0)
+        sharedCorruptionEvery = 0
+        clocksAhead = 0
         // A learner whose clock is far off never becomes a voter.
         if random.below(4) > 0 { clockSkew = min(clockSkew, 400) }
     }

@@ -38,10 +38,14 @@ struct FolderHistory {
 
     mutating func becomeCorrupt() { isHealed = false }
 
-    mutating func empty() { (isEmptied, isHealed) = (true, false) }
+    mutating func empty() {
+        isEmptied = true
+        isHealed = false
+    }
 
     mutating func replaceByOldCopy(knownBetterBy peers: [NodeID]) {
-        (oldCopy, isHealed) = (.believed, false)
+        oldCopy = .believed
+        isHealed = false
         knownBetterBy = Set(peers)
     }
 

@@ -33,7 +33,7 @@ extension SimulatedCluster {
     /// Takes all space of a disk, its reserve too, and writes until its node is short of space. `isWholly`: otherwise
     /// there is enough left for snapshots, so that the node goes on storing entries.
     mutating func exhaustDisk(of node: Int, isWholly: Bool) throws {
-        try nodes[node].disk.hold(0)
+        try nodes[node].disk.setReservedSpace(0)
         nodes[node].disk.capacity = isWholly ? 0 : nodes[node].disk.usedSpace + setup.segmentBytes
         nodes[node].details.wasFull = true
         for _ in 0..<100 where nodes[node].engine?.replica.headroom ?? .ample > (isWholly ? .exhausted : .reserve) {

@@ -19,8 +19,12 @@ struct SlowLink {
 
     func streamDelay(at time: UInt64, _ random: inout SplitMix64) -> UInt64 {
         guard time < until else { return 0 }
-        var (total, pause) = (delay + fullUntil - min(fullUntil, time), Self.retransmission)
-        while pause < 4 * Self.retransmission, random.below(1000) < loss { (total, pause) = (total + pause, 2 * pause) }
+        var total = delay + fullUntil - min(fullUntil, time)
+        var pause = Self.retransmission
+        while pause < 4 * Self.retransmission, random.below(1000) < loss {
+            total = total + pause
+            pause = 2 * pause
+        }
         return total
     }
 

@@ -4,7 +4,9 @@ import Consensus
 /// must take over. If they don't, the leader must stay, so that reads and refusals go on.
 package struct TakeoverTrial: Sendable {
     /// Nodes are counted from 0, which is the one that leads at first.
-    private static let (full, healthy, distant) = (1, 2, [3, 4])
+    private static let full = 1
+    private static let healthy = 2
+    private static let distant = [3, 4]
 
     private let seed: UInt64
     package let hasBetterMajority: Bool
@@ -13,7 +15,8 @@ package struct TakeoverTrial: Sendable {
 
     package init(seed: UInt64) {
         self.seed = seed
-        (hasBetterMajority, fillsFirst) = (seed % 3 != 0, seed % 2 == 0)
+        hasBetterMajority = seed % 3 != 0
+        fillsFirst = seed % 2 == 0
     }
 
     /// Throws the first violation.

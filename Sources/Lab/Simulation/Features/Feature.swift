@@ -15,7 +15,7 @@ package enum Feature: String, Sendable, CaseIterable {
     case sessions
     case smallBudgets = "small_budgets"
     case memoryLimits = "memory_limits"
-    case journals, results, exchanges, workflows
+    case journals, results, exchanges, workflows, conversations
     case detailsFiles = "details_files"
 
     /// Whether the run of this seed tries to reach it.
@@ -39,6 +39,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .results: workload.hasResults
         case .exchanges: workload.hasExchanges
         case .workflows: workload.hasWorkflows
+        case .conversations: workload.hasConversations
         case .detailsFiles: workload.hasSmallDetailsFiles
         }
     }
@@ -64,12 +65,14 @@ package enum Feature: String, Sendable, CaseIterable {
         case .results: met(.jobsCancelled, .runsTooLong, .checkpointsClaimed, .parentsRead, .finishedJobsRead)
         case .exchanges: met(.exchanges)
         case .workflows: met(.suspensions)
+        case .conversations: met(.postsWithSignals)
         case .detailsFiles: met(.detailsRead)
         }
     }
 
     private func excludes(_ other: Feature) -> Bool {
-        self == .olderFormat && [.upgrade, .newestFormat].contains(other) || self == .upgrade && other == .newestFormat
+        self == .olderFormat && [.upgrade, .newestFormat, .conversations].contains(other)
+            || self == .upgrade && other == .newestFormat
     }
 
     /// Whether one run can reach both.

@@ -25,6 +25,8 @@ struct Workload {
     let hasExchanges: Bool
     /// Steps, sleeps, signals, children and hooks, beside a worker that knows none of them.
     let hasWorkflows: Bool
+    /// Posts with a signal, requests and output, with followers and askers.
+    let hasConversations: Bool
     /// Most details count as large, and their cache and files are tiny.
     let hasSmallDetailsFiles: Bool
 
@@ -32,7 +34,7 @@ struct Workload {
     static let archiveOnly = Workload(
         hasFlow: false, hasNames: false, hasSettings: false, hasBulk: false, hasIdempotencyKeys: false, hasSessions: false,
         memoryScale: 0, hasJournals: true, hasUnequalRetention: false, hasShortArchives: false, hasResults: false,
-        hasExchanges: false, hasWorkflows: false, hasSmallDetailsFiles: false)
+        hasExchanges: false, hasWorkflows: false, hasConversations: false, hasSmallDetailsFiles: false)
 }
 
 extension Workload {
@@ -53,6 +55,7 @@ extension Workload {
         hasResults = has("results", percent: hasUnequalRetention || hasShortArchives ? 60 : 25)
         hasExchanges = has("exchanges", percent: 60)
         hasWorkflows = has("workflows", percent: 30)
+        hasConversations = has("conversations", percent: 25) && plan.lastFormat >= .seven
         hasSmallDetailsFiles = has("details files", percent: 65)
     }
 }

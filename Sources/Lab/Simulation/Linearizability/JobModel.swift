@@ -178,7 +178,8 @@ struct JobModel {
     }
 
     private func abandoned(_ step: ModelStep, _ job: ModelJob) -> [ModelJob] {
-        var (back, trashed) = (job, job)
+        var back = job
+        var trashed = job
         back.free(step.isDelayed ? .waiting : .ready)
         trashed.free(.trashed)
         switch step.answer {

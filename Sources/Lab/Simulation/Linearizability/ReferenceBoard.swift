@@ -8,17 +8,17 @@ struct ReferenceBoard {
     private(set) var state: AppliedState
     /// All events so far; position p is at offset p - 1.
     private(set) var events: [JobEvent] = []
-    private var live: [JobID: UInt64] = [:]
+    /// The fences of the claimed jobs, and the jobs that are complete, trashed or purged.
+    private var jobs: (live: [JobID: UInt64], gone: Set<JobID>) = ([:], [])
     /// By job: how many leases expired, and its posting position.
     private var facts: [JobID: (lost: Int?, place: UInt64?)] = [:]
-    /// Jobs that are complete, trashed or purged.
-    private var gone: Set<JobID> = []
     private var paused: [PausedName: BoardFlow] = [:]
     var bulk = BulkCheck()
     private var flow = FlowCheck()
     private(set) var results = ResultCheck()
     private(set) var details = ReferenceDetails()
     private(set) var workflows = WorkflowCheck()
+    private(set) var conversations: ConversationCheck
     private var last = (fence: UInt64(0), time: UInt64(0))
     /// The requests that had an effect, in log order.
     private(set) var effects: [(key: CallKey, index: LogIndex, term: Term)] = []
@@ -30,6 +30,7 @@ struct ReferenceBoard {
 
     init(limits: BoardLimits) {
         state = AppliedState(limits: limits)
+        conversations = ConversationCheck(limits: limits)
         state.collectDetails()
     }
 
@@ -51,12 +52,19 @@ struct ReferenceBoard {
         if !state.machine.hasArchive { results.lastPositionWithoutArchive = state.machine.lastPosition }
         if let configuration { state.configure(configuration) }
         if configuration?.format == .newest { coverage.add(.configurationsInNewestFormat) }
+        var records: [ClosedRange<UInt64>] = []
         for call in calls {
             let before = state.machine.lastPosition
             if case .moveResults = call.command { coverage.add(.resultsMoved) }
+            let isOfChats = conversations.begin(call, in: state.machine)
             let outcome = state.carryOut(call)
+            // Not all of these have events.
+            if isOfChats { try conversations.take(call.command, outcome, in: state.machine, &coverage) }
             guard state.machine.lastPosition > before else { continue }
             count(call, &coverage)
+            if call.command.operations.contains(where: { if case .workflow(.record) = $0 { true } else { false } }) {
+                records.append(before + 1...state.machine.lastPosition)
+            }
             effects.append((CallKey(session: call.session, sequence: call.sequence), entry.index, entry.term))
             for (command, outcome) in zip(call.command.operations, outcome.ofOperations) {
                 try take(command, outcome.expanded(for: command), at: before + 1, in: entry, &coverage)
@@ -70,9 +78,11 @@ struct ReferenceBoard {
             if case .expireSession(let session) = call.command { endedSessions.append(session) }
         }
         if entry.kind == .tick { coverage.add(.timeEntries) }
-        for event in new { try take(event, &coverage) }
+        let ofSteps = new.failuresOfSteps(within: records)
+        for event in new { try take(event, isFailureOfStep: ofSteps.contains(event.position), &coverage) }
         try results.checkTimeLimits(in: state.machine)
         try workflows.endEntry(in: state.machine, &coverage)
+        try conversations.endEntry()
         events += new
     }
 
@@ -133,13 +143,14 @@ struct ReferenceBoard {
     }
 
     /// Fences increase, a job has at most one live claim, and a finished job is not claimed again.
-    private mutating func take(_ event: JobEvent, _ coverage: inout Coverage) throws(Violation) {
+    private mutating func take(_ event: JobEvent, isFailureOfStep: Bool, _ coverage: inout Coverage) throws(Violation) {
         try flow.take(event, in: state.machine, &coverage)
         try results.take(event, &coverage)
         try workflows.take(event, in: state.machine.format, &coverage)
+        try conversations.take(event, isFailureOfStep: isFailureOfStep, in: state.machine, &coverage)
         if event.bulk != nil {
             try bulk.take(
-                event, isClaimed: event.job.map { live[$0] != nil } ?? false, place: event.job.flatMap { facts[$0]?.place })
+                event, isClaimed: event.job.map { jobs.live[$0] != nil } ?? false, place: event.job.flatMap { facts[$0]?.place })
             coverage.add(event.kind == .bulkDone ? .bulkDone : .bulkChanges)
         }
         guard let job = event.job else { return take(board: event, &coverage) }
@@ -149,7 +160,7 @@ struct ReferenceBoard {
             guard let fence = event.fence, fence > last.fence else {
                 throw Violation("event \(event.position) claims with fence \(event.fence ?? 0) after fence \(last.fence)")
             }
-            guard live.updateValue(fence, forKey: job) == nil, !gone.contains(job) else {
+            guard jobs.live.updateValue(fence, forKey: job) == nil, !jobs.gone.contains(job) else {
                 throw Violation("job \(job) was claimed with fence \(fence) while it was claimed or gone")
             }
             last.fence = fence
@@ -159,13 +170,17 @@ struct ReferenceBoard {
                     throw Violation("job \(job) was claimed after \(lost) lost claims, but may lose at most \(most)")
                 }
             }
+        case _ where event.kind == .extended || isFailureOfStep:
+            guard let fence = event.fence, jobs.live[job] == fence else {
+                throw Violation("event \(event.position) (\(event.kind.name)) is under a claim of job \(job) that is not live")
+            }
         case .abandoned, .failed, .leaseExpired, .consumed, .suspended, .continued:
             try endClaim(of: job, event)
             if event.kind == .leaseExpired {
                 coverage.add(.leaseExpiries)
                 facts[job] = ((facts[job]?.lost ?? 0) + 1, facts[job]?.place)
             }
-            if event.kind == .consumed { gone.insert(job) }
+            if event.kind == .consumed { jobs.gone.insert(job) }
             // A job that records errors starts its counts again.
             if event.kind == .continued, state.machine.job(job, on: event.board)?.errorRecording != .off { facts[job]?.lost = 0 }
             // An owner gives no other reason when it abandons a job.
@@ -174,25 +189,21 @@ struct ReferenceBoard {
             }
         case .trashed:
             if event.fence != nil { try endClaim(of: job, event) }
-            gone.insert(job)
+            jobs.gone.insert(job)
             coverage.add(.jobsTrashed)
             if let lost = facts[job]?.lost, state.machine.job(job, on: event.board)?.maxLostClaims == lost {
                 coverage.add(.claimsLost)
             }
-        case .extended:
-            guard let fence = event.fence, live[job] == fence else {
-                throw Violation("event \(event.position) extends a claim of job \(job) that is not live")
-            }
         case .restored:
-            guard gone.remove(job) != nil else { throw Violation("job \(job) was restored and had not been trashed") }
+            guard jobs.gone.remove(job) != nil else { throw Violation("job \(job) was restored and had not been trashed") }
             facts[job]?.lost = nil
             coverage.add(.jobsRestored)
         case .purged:
-            guard gone.contains(job) else { throw Violation("job \(job) was purged from the board") }
+            guard jobs.gone.contains(job) else { throw Violation("job \(job) was purged from the board") }
             coverage.add(.jobsPurged)
         case .changed:
             // A job that is in the trash because of a dependency can still be cancelled.
-            guard live[job] == nil, !gone.contains(job) || event.failure == BoardMachine.cancelled else {
+            guard jobs.live[job] == nil, !jobs.gone.contains(job) || event.failure == BoardMachine.cancelled else {
                 throw Violation("job \(job) was changed while it was claimed or gone")
             }
             coverage.add(.jobsChanged)
@@ -200,7 +211,7 @@ struct ReferenceBoard {
         case .replaced:
             // It may have been purged by the same entry.
             let place = state.machine.job(job, on: event.board)?.position ?? facts[job]?.place
-            guard live[job] == nil, !gone.contains(job), place == facts[job]?.place else {
+            guard jobs.live[job] == nil, !jobs.gone.contains(job), place == facts[job]?.place else {
                 throw Violation("job \(job) was replaced while it was claimed or gone, or lost its place")
             }
             if state.machine.format >= .two { facts[job]?.lost = nil }
@@ -210,7 +221,7 @@ struct ReferenceBoard {
     }
 
     private mutating func endClaim(of job: JobID, _ event: JobEvent) throws(Violation) {
-        guard let fence = event.fence, live.removeValue(forKey: job) == fence else {
+        guard let fence = event.fence, jobs.live.removeValue(forKey: job) == fence else {
             throw Violation("event \(event.position) (\(event.kind.name)) ends a claim of job \(job) that is not live")
         }
     }

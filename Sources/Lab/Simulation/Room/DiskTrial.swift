@@ -78,27 +78,31 @@ package struct DiskTrial: Sendable {
     }
 
     private mutating func makeCluster() -> SimulatedCluster {
-        let (segment, snapshotSegments) = (Int(Self.segmentBytes), [1, 1, 8][Int(random.below(3))])
+        let segment = Int(Self.segmentBytes)
+        let snapshotSegments = [1, 1, 8][Int(random.below(3))]
         // By default a board keeps a segment's worth of results in memory, and so in each snapshot.
         let completedBytes = [segment / 4, segment, 8 * segment][Int(random.below(3))]
         var cluster = SimulatedCluster(seed: seed, nodes: size, plan: FaultPlan(), workload: .archiveOnly) { setup in
             setup.segmentBytes = Self.segmentBytes
             setup.settings.batchCommands = 64
             setup.settings.replica.appendBytes = segment / 8
-            (setup.settings.snapshotBytes, setup.settings.backlog.bytes) = (UInt64(snapshotSegments * segment), segment)
+            setup.settings.snapshotBytes = UInt64(snapshotSegments * segment)
+            setup.settings.backlog.bytes = segment
             setup.settings.disk.ampleBytes = 16 * Self.segmentBytes
             setup.settings.archiveQueueBytes = segment / 2
             setup.settings.limits.largeDetailsBytes = hasDetailsFiles ? 1000 : .max
             setup.settings.limits.completedBytes = completedBytes
-            (setup.settings.details.cacheBytes, setup.settings.details.unwrittenBytes) = (segment / 2, segment)
-            (setup.settings.details.fileBytes, setup.settings.details.slackBytes) = (segment / 2, 2 * Self.segmentBytes)
+            setup.settings.details.cacheBytes = segment / 2
+            setup.settings.details.unwrittenBytes = segment
+            setup.settings.details.fileBytes = segment / 2
+            setup.settings.details.slackBytes = 2 * Self.segmentBytes
             setup.settings.details.batchBytes = segment / 16
         }
         for node in cluster.nodes.indices {
             cluster.nodes[node].installed.memoryBytes = 0
-            cluster.nodes[node].journal.options.maxSegmentBytes = Self.segmentBytes / 4
+            cluster.nodes[node].archive.options.maxSegmentBytes = Self.segmentBytes / 4
             cluster.nodes[node].disk.hidesCapacity = random.below(3) == 0
-            cluster.nodes[node].journal.disk.hidesCapacity = cluster.nodes[node].disk.hidesCapacity
+            cluster.nodes[node].archive.disk.hidesCapacity = cluster.nodes[node].disk.hidesCapacity
         }
         return cluster
     }
@@ -110,7 +114,9 @@ package struct DiskTrial: Sendable {
         let followers = run.followers
         switch trouble {
         case .oneFull: full = [Int(random.below(UInt64(size)))]
-        case .neededFull: (full, absent) = ([followers[0]], followers.suffix(size / 2))
+        case .neededFull:
+            full = [followers[0]]
+            absent = followers.suffix(size / 2)
         case .allFull, .resultsOutgrowAll: full = run.runningNodes
         case .resultsOutgrowFollowers: full = followers
         }

@@ -28,8 +28,8 @@ struct RoomRun {
     init(cluster: SimulatedCluster) {
         self.cluster = cluster
         for node in cluster.nodes {
-            node.disk.neighbour = node.journal.disk
-            node.journal.disk.neighbour = node.disk
+            node.disk.neighbour = node.archive.disk
+            node.archive.disk.neighbour = node.disk
         }
     }
 
@@ -38,11 +38,11 @@ struct RoomRun {
 
     var description: String {
         let disks: [String] = cluster.nodes.map { node in
-            let files = [node.disk, node.journal.disk].flatMap { disk in
+            let files = [node.disk, node.archive.disk].flatMap { disk in
                 disk.names.map { "\($0) \(disk.contents($0)?.count ?? 0)" }
             }
             let status = node.engine?.status
-            return "node \(node.id) holds \(node.disk.heldSpace()) for \(node.log?.reserve.budget.reserveBytes ?? 0), "
+            return "node \(node.id) holds \(node.disk.reservedSpace()) for \(node.log?.reserve.budget.reserveBytes ?? 0), "
                 + "lacks \(status?.backlog?.missing ?? 0) details, "
                 + "is short for \(status?.archive.parts(where: \.isShort) ?? "nothing"), "
                 + "copies \(status?.archive.parts { $0.missing > 0 } ?? "nothing"), and has " + files.joined(separator: ", ")
@@ -73,7 +73,8 @@ struct RoomRun {
     // MARK: Disks
 
     mutating func leave(_ bytes: UInt64, freeAt node: Int) {
-        let (log, archive) = (cluster.nodes[node].disk, cluster.nodes[node].journal.disk)
+        let log = cluster.nodes[node].disk
+        let archive = cluster.nodes[node].archive.disk
         log.capacity = log.usedSpace + archive.usedSpace + bytes
         archive.capacity = log.capacity
         cluster.checker.discards.nodes[node, default: .init()].wasShort = true
@@ -82,7 +83,7 @@ struct RoomRun {
 
     /// Does what a real node's timer does.
     private mutating func checkDisk(of node: Int) throws {
-        if cluster.time % 1_000_000 < Self.checkPause { cluster.nodes[node].journal.service?.finished?.flush() }
+        if cluster.time % 1_000_000 < Self.checkPause { cluster.nodes[node].archive.service?.finished?.flush() }
         try cluster.checkFreeSpace(at: node)
         try cluster.reportDisk(at: node)
     }

@@ -88,12 +88,14 @@ package struct RoomTrial: Sendable {
             setup.settings.archiveQueueBytes = 1 << 20
             setup.settings.limits.largeDetailsBytes = hasDetailsFiles ? 1000 : .max
             setup.settings.details.countAsMemory = true
-            (setup.settings.details.cacheBytes, setup.settings.details.unwrittenBytes) = (32 << 10, 64 << 10)
-            (setup.settings.details.fileBytes, setup.settings.details.slackBytes) = (64 << 10, 128 << 10)
+            setup.settings.details.cacheBytes = 32 << 10
+            setup.settings.details.unwrittenBytes = 64 << 10
+            setup.settings.details.fileBytes = 64 << 10
+            setup.settings.details.slackBytes = 128 << 10
         }
         for node in cluster.nodes.indices {
             cluster.nodes[node].installed.memoryBytes = memoryBytes
-            cluster.nodes[node].journal.options.maxSegmentBytes = 64 << 10
+            cluster.nodes[node].archive.options.maxSegmentBytes = 64 << 10
         }
         return cluster
     }

@@ -25,7 +25,7 @@ struct TruthCheck {
     private static func untruth(of node: SimulatedNode, in cluster: SimulatedCluster) throws -> String? {
         guard let engine = node.engine, let budget = node.log?.reserve.budget else { return nil }
         let status = engine.status
-        if !status.headroom.isShort, node.disk.heldSpace() + budget.segmentBytes / 32 < budget.reserveBytes {
+        if !status.headroom.isShort, node.disk.reservedSpace() + budget.segmentBytes / 32 < budget.reserveBytes {
             return "node \(node.id) reports room for posts, but doesn't hold its reserve"
         }
         guard status.backlog.map({ $0.missing + $0.lost }) ?? 0 == 0 else { return nil }

@@ -10,31 +10,106 @@ extension SearchBounds {
         return bounds
     }()
 
-    /// Useful bounds by name; `Docs/Design/Search.md` says which of them can be exhausted.
+    /// Useful bounds by name; `Docs/Design/Simulator.md` says which of them can be exhausted.
     package static let named: [String: SearchBounds] = [
-        "change-loss": make { ($0.start, $0.losses, $0.terms, $0.timeouts) = (.anyStep, 1, 6, 2) },
-        "grow": make { ($0.start, $0.crashes, $0.proposals, $0.terms, $0.timeouts) = (.grow, 1, 1, 4, 2) },
-        "shrink": make { ($0.start, $0.crashes, $0.proposals, $0.terms, $0.timeouts) = (.shrink, 1, 1, 4, 2) },
-        "replace": make { ($0.start, $0.crashes, $0.proposals, $0.reads, $0.terms, $0.timeouts) = (.replace, 1, 1, 1, 4, 2) },
-        "rival-changes": make { ($0.start, $0.terms, $0.timeouts) = (.rivalChanges, 6, 3) },
-        "election": make { ($0.terms, $0.timeouts, $0.messages) = (2, 2, 2) },
+        "change-loss": make {
+            $0.start = .anyStep
+            $0.losses = 1
+            $0.terms = 6
+            $0.timeouts = 2
+        },
+        "grow": make {
+            $0.start = .grow
+            $0.crashes = 1
+            $0.proposals = 1
+            $0.terms = 4
+            $0.timeouts = 2
+        },
+        "shrink": make {
+            $0.start = .shrink
+            $0.crashes = 1
+            $0.proposals = 1
+            $0.terms = 4
+            $0.timeouts = 2
+        },
+        "replace": make {
+            $0.start = .replace
+            $0.crashes = 1
+            $0.proposals = 1
+            $0.reads = 1
+            $0.terms = 4
+            $0.timeouts = 2
+        },
+        "rival-changes": make {
+            $0.start = .rivalChanges
+            $0.terms = 6
+            $0.timeouts = 3
+        },
+        "election": make {
+            $0.terms = 2
+            $0.timeouts = 2
+            $0.messages = 2
+        },
         "figure-8": make {
-            ($0.start, $0.terms, $0.timeouts, $0.messages, $0.appendsAreSingle) = (.figure8, 4, 2, 2, true)
+            $0.start = .figure8
+            $0.terms = 4
+            $0.timeouts = 2
+            $0.messages = 2
+            $0.appendsAreSingle = true
         },
         "late-copies": make {
-            ($0.start, $0.copies, $0.terms, $0.timeouts, $0.messages) = (.led, 2, 2, 2, 1)
+            $0.start = .led
+            $0.copies = 2
+            $0.terms = 2
+            $0.timeouts = 2
+            $0.messages = 1
         },
         "late-copies-anywhere": make {
-            ($0.start, $0.copies, $0.asksFollowers, $0.terms, $0.timeouts, $0.messages) = (.led, 2, true, 2, 2, 1)
+            $0.start = .led
+            $0.copies = 2
+            $0.asksFollowers = true
+            $0.terms = 2
+            $0.timeouts = 2
+            $0.messages = 1
         },
-        "leader-crash": make { ($0.start, $0.proposals, $0.crashes, $0.messages) = (.led, 1, 1, 1) },
+        "leader-crash": make {
+            $0.start = .led
+            $0.proposals = 1
+            $0.crashes = 1
+            $0.messages = 1
+        },
         "log-loss": make {
-            ($0.start, $0.losses, $0.proposals, $0.terms, $0.timeouts, $0.messages) = (.led, 1, 1, 6, 2, 1)
+            $0.start = .led
+            $0.losses = 1
+            $0.proposals = 1
+            $0.terms = 6
+            $0.timeouts = 2
+            $0.messages = 1
         },
-        "reads": make { ($0.start, $0.reads, $0.timeouts, $0.messages) = (.led, 1, 2, 1) },
-        "stale-log": make { ($0.start, $0.terms, $0.timeouts, $0.messages) = (.staleLog, 3, 3, 1) },
-        "vote-loss": make { ($0.losses, $0.terms, $0.timeouts, $0.messages) = (1, 6, 2, 1) },
-        "vote-crash": make { ($0.crashes, $0.timeouts, $0.terms, $0.messages) = (1, 2, 1, 1) },
+        "reads": make {
+            $0.start = .led
+            $0.reads = 1
+            $0.timeouts = 2
+            $0.messages = 1
+        },
+        "stale-log": make {
+            $0.start = .staleLog
+            $0.terms = 3
+            $0.timeouts = 3
+            $0.messages = 1
+        },
+        "vote-loss": make {
+            $0.losses = 1
+            $0.terms = 6
+            $0.timeouts = 2
+            $0.messages = 1
+        },
+        "vote-crash": make {
+            $0.crashes = 1
+            $0.timeouts = 2
+            $0.terms = 1
+            $0.messages = 1
+        },
     ]
 
     private static func make(_ change: (inout SearchBounds) -> Void) -> SearchBounds {

@@ -77,8 +77,14 @@ extension SearchWorld {
     private func round(of flight: Flight) -> UInt64 {
         let (leader, term, round): (Int, Term, UInt64)
         switch flight.message {
-        case .heartbeat(let heartbeat): (leader, term, round) = (flight.from, heartbeat.term, heartbeat.round)
-        case .heartbeatReply(let reply): (leader, term, round) = (flight.to, reply.term, reply.round)
+        case .heartbeat(let heartbeat):
+            leader = flight.from
+            term = heartbeat.term
+            round = heartbeat.round
+        case .heartbeatReply(let reply):
+            leader = flight.to
+            term = reply.term
+            round = reply.round
         case .preVote, .preVoteReply, .requestVote, .requestVoteReply, .appendEntries, .appendEntriesReply, .readIndex,
             .readIndexReply, .snapshotOffer,
             .timeoutNow, .health:

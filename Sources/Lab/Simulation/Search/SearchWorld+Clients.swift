@@ -19,7 +19,8 @@ extension SearchWorld {
     }
 
     private func answers(to copy: SearchClient.Copy) -> [SearchClient.Answer] {
-        let (replica, led) = (replicas[copy.node], ledTerm(of: copy.node))
+        let replica = replicas[copy.node]
+        let led = ledTerm(of: copy.node)
         let isTaken = bounds.takesAnyTerm ? led > 0 : AddressedTerm.isTaken(copy.term, byLeaderOf: led)
         guard isTaken else { return [.isNotTaken] }
         // Writes wait until the term's first entry is committed.

@@ -4,7 +4,7 @@ import { address, boardPath, caller, exactly, get, go, now, post, settings, useD
 import { commandLine, count, duration, escaped, html, milliseconds, plural, wholeNumber, words } from './format.js';
 import { Command, Field, Lost, Problem, lossesOf, note, openDialog, options } from './ui.js';
 import { hookFields, hookOf, hookWarning } from './hook.js';
-import { handledFailure } from './states.js';
+import { handledFailure, isInStepBackoff } from './states.js';
 import { Notices, tally, useWarnings, warningsOf } from './warnings.js';
 
 // MARK: What is wrong with the text of a field, if anything
@@ -97,10 +97,8 @@ const isRestorable = (job) => job.state === 'TRASHED' && !mayBeUndone(job);
 /** A list doesn't show whether a job has handled a failure. */
 const isUnsure = (job) => Boolean(job.strict && job.omitted_steps);
 
-const isCancelled = (job) => job.state === 'TRASHED' && job.last_failure === 'cancelled';
-
-const Revived = ({ number, isBound }) => number > 0 && html`
-  <p class="problem">This restores ${isBound ? 'up to ' : ''}${plural(number, 'cancelled job')}.</p>`;
+/** It was cancelled, or may have run already, so it must not come back by accident. */
+const needsCare = (job) => job.state === 'TRASHED' && /^cancelled$|outcome unknown: /.test(job.last_failure ?? '');
 
 const dependants = {
   name: 'dependants', label: 'Jobs that were trashed because of it', tag: 'select', initial: 'stay',
@@ -162,7 +160,8 @@ export const actions = [
     body: ({ owner, fence }) => ({ who: owner, fence }), options: ({ owner, fence }) => ({ who: owner, fence }),
   },
   {
-    verb: 'set', label: 'Run now', done: 'ready', fits: (job) => job.isDelayed, bulk: { action: 'set', states: ['UNCLAIMED'] },
+    verb: 'set', label: 'Run now', done: 'ready', fits: (job) => job.isDelayed || isInStepBackoff(job),
+    bulk: { action: 'set', states: ['UNCLAIMED'] },
     effect: (jobs) => `${it(jobs, 'Its delay or backoff ends', 'Delays and backoffs end')} immediately. Dependencies and limits of groups still hold.`,
     body: () => ({ not_before: new Date(0).toISOString() }), options: () => ({ now: true }),
   },
@@ -233,10 +232,10 @@ async function run(action, jobs, form, progress) {
 export const [runNow, restoreAll] = ['Run now', 'Restore with dependants']
   .map((label) => actions.find((action) => action.label === label));
 
-/** One click and no question: it only lets a job that has failed run again. For a cancelled job, or with a warning, it asks. */
+/** One click and no question: it only lets a job that has failed run again. If that needs care, or has a warning, it asks. */
 export function Retry({ job, changed }) {
-  const action = [restoreAll, (job.held || job.failures + job.lost_claims > 0) && runNow].find((one) => one && one.fits(job));
-  const mustAsk = () => isCancelled(job) || (action !== runNow && warningsOf(action, job).then((all) => all.length, () => true));
+  const action = [restoreAll, (job.held || job.failures + job.lost_claims > 0 || isInStepBackoff(job)) && runNow].find((one) => one && one.fits(job));
+  const mustAsk = () => needsCare(job) || (action !== runNow && warningsOf(action, job).then((all) => all.length, () => true));
   // The job's page has the choices.
   const mustChoose = () => action !== runNow && isUnsure(job)
     && get(`${boardPath(job.board)}/jobs/${job.uuid}`).then(handledFailure, () => false);
@@ -246,7 +245,7 @@ export function Retry({ job, changed }) {
   return action && html`<button class="quiet" aria-label="Retry ${job.uuid.slice(0, 8)}" onClick=${retry}>Retry</button>`;
 }
 
-function ActionForm({ action, jobs, changed, close }) {
+function ActionForm({ action, jobs, left, changed, close }) {
   const [job] = jobs;
   const command = (form) =>
     commandLine([action.command ?? action.verb, job.uuid, ...action.words?.(form) ?? []], { ...action.options(job, form), board: job.board });
@@ -258,13 +257,16 @@ function ActionForm({ action, jobs, changed, close }) {
   return html`
     <${Form} ...${action} fields=${fields} command=${command} send=${send} isReady=${isChecked} close=${close}>
       ${warnings}
-      ${action.verb.startsWith('restore') && html`<${Revived} number=${jobs.filter(isCancelled).length} />`}
+      ${left > 0 && html`<p>This leaves ${plural(left, 'job')} in the trash, cancelled or with an unknown outcome. Select only those to restore them.</p>`}
       <p>${action.effect(jobs)}${jobs.length > 1 && ' The command for the first job:'}</p><//>`;
 }
 
 /** @param {() => void} changed called afterwards */
-export const openAction = (action, jobs, changed) =>
-  openDialog(jobs.length === 1 ? action.label : `${action.label}: ${plural(jobs.length, 'job')}`, ActionForm, { action, jobs, changed });
+export function openAction(action, selected, changed) {
+  const jobs = action.verb.startsWith('restore') && !selected.every(needsCare) ? selected.filter((job) => !needsCare(job)) : selected;
+  const title = jobs.length === 1 ? action.label : `${action.label}: ${plural(jobs.length, 'job')}`;
+  return openDialog(title, ActionForm, { action, jobs, left: selected.length - jobs.length, changed });
+}
 
 // MARK: All jobs that match a filter
 
@@ -305,10 +307,7 @@ function BulkForm({ action, boards, filter, changed, close }) {
   });
   const preview = usePreview(boards, body({ priority: priority.initial }));
   const { number } = preview;
-  // This also matches failures that merely contain the word, so only the sample is certain.
-  const cancelled = usePreview(action.bulk.action === 'restore' ? boards : [], { action: 'restore', filter: `${filter} failure~cancelled` });
-  const unseen = cancelled.number - cancelled.sample.length;
-  const isCounted = preview.isComplete && Boolean(cancelled.isComplete || cancelled.error);
+  const isCounted = preview.isComplete;
   const affected = number ? preview.boards : boards.slice(0, 1);
   const place = number || boards.length === 1 ? affected.join(', ') : 'any board';
   // What is posted from now on is no part of what the count showed.
@@ -337,8 +336,7 @@ function BulkForm({ action, boards, filter, changed, close }) {
         ${action.effect({ length: number })}
       </p>
       <${Lost} ranges=${preview.lost_ranges} />
-      <${Notices} warnings=${preview.warnings} refusals=${preview.refusals} />
-      <${Revived} number=${cancelled.sample.filter(isCancelled).length + unseen} isBound=${unseen > 0} /><//>`;
+      <${Notices} warnings=${preview.warnings} refusals=${preview.refusals} /><//>`;
 }
 
 /** @param {() => void} changed called when it has begun */

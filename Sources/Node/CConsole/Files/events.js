@@ -2,7 +2,7 @@
 import { address, allBoards, boardPath, caller, get, go, linkTo, useBoards, useData } from './data.js';
 import { clock, count, html, wholeNumber } from './format.js';
 import { Empty, Failure, FilterBar, JobName, Loaded, Table, short } from './ui.js';
-import { withoutAttempts } from './states.js';
+import { withAnswers, withoutAttempts } from './states.js';
 import { useNews } from './live.js';
 
 const shown = 200, pageLength = 1000;
@@ -53,7 +53,7 @@ export function EventText({ event: { event: kind, step, failure, uuid } }) {
   if (kind === 'SIGNALS_LOST') return html`<span class="late">The job ended with unread signals: ${failure}</span>`;
   if (kind === 'SIGNALLED') return short(failure && `signal ${failure}`);
   const attempt = kind === 'SUSPENDED' || kind === 'WOKEN' ? 'a retry of ' : 'a failed attempt of ';
-  return step ? short(`${stepVerbs[kind] ?? 'step'} ${withoutAttempts(step, attempt)}`) : html`<${Failure} text=${failure} />`;
+  return step ? short(`${stepVerbs[kind] ?? 'step'} ${withAnswers(withoutAttempts(step, attempt))}`) : html`<${Failure} text=${failure} />`;
 }
 
 const columns = [

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useRef, useState } from './preact-10.27.2-htm-3.1.1
 import { linkTo, now, useData } from './data.js';
 import { clock, count, escaped, html, words } from './format.js';
 import { Failure, State } from './ui.js';
-import { isFinished, isOvercome } from './states.js';
+import { isFinished, isOvercome, withAnswers } from './states.js';
 import { attemptsInWords, stepSigns } from './steps.js';
 import { axisOf, length } from './axis.js';
 import { readFamily } from './relatives.js';
@@ -57,8 +57,9 @@ function Track({ marks, axis: { x, cuts } }) {
 
 function Label({ row, own, toggle }) {
   const { steps, job, level, indent } = row;
-  const name = steps.length > 1 ? html`${steps[0].name} … ${steps.at(-1).name}` : steps[0]?.name;
-  const title = escaped(steps[0]?.name ?? job.name ?? job.uuid);
+  const [first, last] = [steps[0], steps.at(-1)].map((step) => step && withAnswers(step.name));
+  const name = steps.length > 1 ? html`${first} … ${last}` : first;
+  const title = escaped(first ?? job.name ?? job.uuid);
   return html`
     <div class="label" style=${{ '--indent': Math.min(indent, 8) }}>
       ${row.canOpen && html`<button class="quiet" aria-expanded=${Boolean(row.rows)} onClick=${toggle}

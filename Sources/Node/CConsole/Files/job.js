@@ -2,9 +2,10 @@
 import { useEffect } from './preact-10.27.2-htm-3.1.1.min.js';
 import { boardLink, boardPath, caller, getExactly, linkTo, now, useData, useRecent } from './data.js';
 import { clock, count, html, plural, precise, rate, span, words } from './format.js';
-import { Age, Copy, Empty, Facts, Failure, JSONText, JobLink, JobName, Loaded, Outdated, State } from './ui.js';
-import { countedFailures, handledFailure, isEnvelope, isFinished, isOvercome, ownCheckpoint, withState } from './states.js';
-import { Workflow } from './workflow.js';
+import { Age, Copy, Empty, Facts, Failure, JSONText, JobLink, JobName, Loaded, Outdated, State, onDemand } from './ui.js';
+import {
+  allFailures, countedFailures, errorText, handledFailure, isEnvelope, isFinished, isOfStep, isOvercome, ownCheckpoint, withState,
+} from './states.js';
 import { EventText, Kind } from './events.js';
 import { useNews } from './live.js';
 import { actions, openAction, openPost } from './actions.js';
@@ -40,7 +41,9 @@ function inWords({ reason, until, failures, text, jobs, waits_for: uuids, board:
     case 'descendant_failing':
       return html`Its descendant <${JobName} job=${{ board: place, uuid: uuids[0], name: name ?? 'job' }} />${place !== board && ` on ${place}`} has failed ${
         plural(failures, 'time')}. ${wait ? html`The next try is at ${wait}.` : 'It is running again, or waits for a worker.'}`;
+    case 'descendant_unclaimed': return `Its descendant ${text}.`;
     case 'cycle':
+      if (!uuids) return 'Jobs wait for each other, some on another board.';
       return html`These jobs wait for each other, so cancel one of them: ${[...uuids, uuids[0]].map((uuid, index) =>
         html`${index > 0 && ' → '}${jobLinks(board, [uuid], job.steps)}`)}.`;
     case 'cancelled_run': return html`It waits for a cancelled run to record its last steps and end, at most until ${wait}.`;
@@ -52,13 +55,10 @@ function inWords({ reason, until, failures, text, jobs, waits_for: uuids, board:
 }
 
 /** The error behind a `step_backoff`. The reason has it as JSON, which may be cut off. */
-function lastError({ name, text }, { steps }) {
-  const error = steps?.findLast((step) => step.attempt_of === name)?.value;
-  return typeof error?.type === 'string' && typeof error.message === 'string' ? `${error.type}: ${error.message}` : text;
-}
+const lastError = ({ name, text }, { steps }) => errorText(steps?.findLast((step) => step.attempt_of === name)?.value) ?? text;
 
 /** Reasons that lie further down in the workflow, and hold for a running job too. */
-const isObstacle = ({ reason }) => reason === 'descendant_failing' || reason === 'cycle';
+const isObstacle = ({ reason }) => ['descendant_failing', 'descendant_unclaimed', 'cycle'].includes(reason);
 
 function Obstacles({ reasons = [], job }) {
   const failing = reasons.filter(({ reason }) => reason === 'descendant_failing');
@@ -126,7 +126,8 @@ const headings = { CLAIMED: 'It is running', TRASHED: 'Why is it in the trash?',
 /** What a job does after an event, for the column of lengths. */
 const phases = { CLAIMED: 'ran', EXTENDED: 'ran', SUSPENDED: 'suspended', CONSUMED: '', TRASHED: '' };
 /** These change nothing about what the job does. */
-const isAside = ({ event }) => ['SIGNALLED', 'RECORDED_LATE', 'SIGNALS_LOST'].includes(event);
+const isAside = ({ event, failure }) =>
+  ['SIGNALLED', 'RECORDED_LATE', 'SIGNALS_LOST'].includes(event) || (event === 'FAILED' && isOfStep(failure));
 
 const Timeline = ({ events, isWhole, mayBeOutdated }) => html`
   <section class="panel">
@@ -178,7 +179,8 @@ const facts = (job) => [
   // Nodes don't count a claim that ends in a wait or a hold, so 0 doesn't mean that the job has never run.
   job.claims > 0 && ['Claims', count(job.claims)
     + (job.steps?.some(({ kind }) => kind !== 'value') ? ', plus any that ended in a wait' : '')],
-  ['Failures', `${countedFailures(job)}${job.max_failures ? ` of ${job.max_failures}` : ''}`],
+  job.step_failures && ['Failures', `${count(allFailures(job))}, with ${count(job.step_failures)} in steps`],
+  [job.step_failures ? 'Outside steps' : 'Failures', `${countedFailures(job)}${job.max_failures ? ` of ${job.max_failures}` : ''}`],
   job.overcome_failures && ['Failures overcome', count(job.overcome_failures)],
   job.lost_claims > 0 && ['Lost claims', `${job.lost_claims}${job.max_lost_claims ? ` of ${job.max_lost_claims}` : ''}`],
 ];
@@ -186,22 +188,10 @@ const facts = (job) => [
 const Document = ({ title, value }) => value !== null && value !== undefined && html`
   <section class="panel"><h2>${title} <${Copy} text=${() => JSON.stringify(value)} what=${title.toLowerCase()} /></h2><${JSONText} value=${value} /></section>`;
 
-/** Its code is loaded on demand, to keep the first visit short. */
-function Family({ job, reasons = [] }) {
-  const isKin = job.steps ?? job.called_by ?? job.posted_by ?? job.on_trash_job;
-  const { data, error } = useData(isKin && 'family.js', null, () => import('./family.js'));
-  const failing = reasons.filter(isObstacle).flatMap((one) => one.waits_for);
-  return data ? html`<${data.Family} job=${job} failing=${failing} />`
-    : error && html`<p class="late small">Reload the page to see the job's family.</p>`;
-}
-
-/** Loaded on demand too. */
-function StepsAndInbox({ job, changed }) {
-  const hasAny = job.steps ?? job.signals ?? isEnvelope(job.checkpoint);
-  const { data, error } = useData(hasAny && 'steps.js', null, () => import('./steps.js'));
-  return data ? html`<${data.Steps} job=${job} changed=${changed} /><${data.Inbox} signals=${job.signals} />`
-    : error && html`<p class="late small">Reload the page to see the job's steps.</p>`;
-}
+const Family = onDemand('Family', "see the job's family", () => import('./family.js'));
+const Workflow = onDemand('Workflow', "see the job's dependencies", () => import('./workflow.js'));
+const Output = onDemand('Output', "see the job's output and log", () => import('./output.js'));
+const StepsAndInbox = onDemand('StepsAndInbox', "see the job's steps", () => import('./steps.js'));
 
 /** Workers count crashes in the progress. */
 const ownProgress = (value) => (typeof value?.$crashes === 'number' ? value.progress : value);
@@ -235,6 +225,10 @@ export function Job({ board, id }) {
     // A job that is trashed without a reason keeps its old failure.
     const isPast = isOvercome(job) || (job.state === 'TRASHED' && job.overcome_failures >= job.failures
       && history.data?.events.findLast(({ event }) => event === 'TRASHED')?.failure === null);
+    const reasons = (job.state === 'UNCLAIMED' && explanation.data?.reasons) || [];
+    const isExplained = isOfStep(job.last_failure) && reasons.some(({ reason }) => reason === 'step_backoff');
+    const failing = explanation.data?.reasons.filter(isObstacle).flatMap((one) => one.waits_for) ?? [];
+    const progress = ownProgress(job.progress) ?? null;
     const lack = job.partial ? 'No reachable node has its arguments.' : job.details === null && stored.error
       && `Its arguments can't be read: ${stored.error.message}.`;
     return html`
@@ -263,19 +257,20 @@ export function Job({ board, id }) {
           <p>It went on after step <b>${handledFailure(job).name}</b> failed, and may have made up for that.
             ${' '}Restore it with its steps, afresh, or from a step below.</p>`}
         ${job.lost_signals && html`<p class="late">It never received ${plural(job.lost_signals, 'signal')} in its inbox.</p>`}
-        ${job.last_failure && job.last_failure !== 'cancelled' && (isPast ? html`<${Failure} text=${job.last_failure} isPast />`
+        ${job.last_failure && job.last_failure !== 'cancelled' && !isExplained && (isPast ? html`<${Failure} text=${job.last_failure} isPast />`
           : html`<p class="muted">Last failure:</p><pre class="failure">${job.last_failure}</pre>`)}
       </section>
-      <${Family} job=${job} reasons=${explanation.data?.reasons} />
+      ${(job.steps ?? job.called_by ?? job.posted_by ?? job.on_trash_job) && html`<${Family} job=${job} failing=${failing} />`}
       <${Workflow} job=${job} />
       <div class="columns">
         <div>
           <${Document} title="Arguments" value=${job.details} />
           ${lack && html`<section class="panel"><h2>Arguments</h2><p class="muted">${lack}</p></section>`}
           <${Document} title="Result" value=${job.result} />
-          <${StepsAndInbox} job=${job} changed=${reload} key=${job.uuid} />
+          <${Document} title=${progress === null ? 'Last progress' : 'Progress'} value=${progress ?? ownProgress(job.last_progress)} />
+          <${Output} job=${job} key=${job.position} />
+          ${(job.steps ?? job.signals ?? isEnvelope(job.checkpoint)) && html`<${StepsAndInbox} job=${job} changed=${reload} />`}
           <${Document} title="Checkpoint" value=${ownCheckpoint(job)} />
-          <${Document} title="Progress" value=${ownProgress(job.progress)} />
           ${history.data && html`<${Timeline} events=${history.data.events} isWhole=${history.data.complete} mayBeOutdated=${history.data.may_be_outdated} />`}
         </div>
         <section class="panel"><h2>Facts</h2><${Facts} of=${facts(job)} /></section>

@@ -2,9 +2,9 @@
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, allBoards, boardLink, boardPath, caller, everyState, get, getBoards, getExactly, go, isPaused, isSuspended, linkTo, settings, stateLink, useBoards, useCell, useData } from './data.js';
 import { clock, count, escaped, html, plural, words } from './format.js';
-import { Age, BoardHeading, Empty, Failure, FilterBar, JobName, Loaded, Lost, Outdated, State, Table, brief, lossesOf, short } from './ui.js';
+import { Age, BoardHeading, Empty, Failure, FilterBar, JobName, Loaded, Lost, Outdated, State, Table, brief, lossesOf, onDemand, short } from './ui.js';
 import {
-  countedFailures, holdsOf, isOvercome, readyOf, suspendedOf, waitingOf, withState, withStates, withoutAttempts,
+  allFailures, holdsOf, isOvercome, readyOf, suspendedOf, waitingOf, withState, withStates, withoutAttempts,
 } from './states.js';
 import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, restoreAll, runNow } from './actions.js';
 
@@ -62,7 +62,8 @@ const mostBoards = 30;
 export const isOnTab = (job, only) => (only === 'held' ? job.held : !job.suspended && (job.shown === 'READY') === (only === 'ready'));
 
 export const listPath = (board, { filter, stored }) =>
-  address(`${boardPath(board)}/jobs`, { filter, stored, order: isNewestFirst(filter) ? 'newest' : null, fresh: false });
+  board === allBoards ? address('v1/jobs', { filter, fresh: false })
+    : address(`${boardPath(board)}/jobs`, { filter, stored, order: isNewestFirst(filter) ? 'newest' : null, fresh: false });
 
 async function searchBoard(board, { filter, only, cursor, stored }, signal) {
   const start = Date.now();
@@ -85,16 +86,24 @@ async function searchBoard(board, { filter, only, cursor, stored }, signal) {
 }
 
 /** Of all boards, those that may have jobs for a list. */
-export function boardsFor(boards, query) {
+function boardsFor(boards, query) {
   const named = terms(query.filter).find((one) => /^board=/i.test(one))?.slice(6).replaceAll('"', '');
   return boards.filter((one) => (named ? one.board === named
     : query.stored || (query.only && one.paused_names) || statesOf(query).split(',').some((state) => sizeOf(one, state) !== 0)));
 }
 
+/** The boards that a search of all boards goes through. The archive has removed ones too, so it is read as a whole if it can be. */
+export async function boardsToSearch(query, signal) {
+  const isUnsupported = (error) => (error.code === 'unsupported' ? null : Promise.reject(error));
+  if (query.stored && !caller.boards && await get('v1/jobs?limit=1&fresh=false', signal).catch(isUnsupported)) return { boards: [{ board: allBoards }] };
+  const { boards, position } = await getBoards(signal);
+  return { boards: boardsFor(boards, query), position };
+}
+
 /** One page of each board, merged. `more` has the boards with jobs that are not among these. */
 async function searchAll(query, signal) {
-  const { boards, position } = await getBoards(signal);
-  const wanted = boardsFor(boards, query);
+  const { boards: wanted, position } = await boardsToSearch(query, signal);
+  if (wanted[0]?.board === allBoards) return searchBoard(allBoards, query, signal);
   const pages = await Promise.all(wanted.slice(0, mostBoards).map((one) => searchBoard(one.board, query, signal)));
   const rank = (job) => ['VERY_HIGH', 'HIGH', 'NORMAL', 'LOW', 'VERY_LOW'].indexOf(job.priority);
   const jobs = pages.flatMap((page) => page.jobs)
@@ -149,8 +158,8 @@ const columns = [
   ['Owner', (job) => short(job.owner), 'wraps'],
   ['Priority', (job) => job.priority !== 'NORMAL' && words(job.priority)],
   ['Age', (job) => html`<${Age} at=${job.created_on} />`, 'number'],
-  ['Failures', (job) => countedFailures(job) > 0 && html`
-    <span class=${isOvercome(job) ? 'muted' : 'late'}>${countedFailures(job)}${job.max_failures && `/${job.max_failures}`}</span>`, 'number'],
+  ['Failures', (job) => allFailures(job) > 0 && html`
+    <span class=${isOvercome(job) ? 'muted' : 'late'}>${allFailures(job)}${!job.step_failures && job.max_failures && `/${job.max_failures}`}</span>`, 'number'],
   ['Last failure', (job) => (job.held ? html`<${Failure} text=${`Held: ${job.held.reason}`} />`
     : html`<${Failure} text=${job.last_failure} isPast=${isOvercome(job)} />`), 'text'],
 ];
@@ -254,11 +263,7 @@ function List({ query, pauses, boards, ended, recount }) {
     </p><//>`;
 }
 
-/** Its code is loaded on demand, to keep the first visit short. */
-function DetailsSearch(properties) {
-  const { data, error } = useData('search.js', null, () => import('./search.js'));
-  return data ? html`<${data.Search} ...${properties} />` : error && html`<p class="late small">Reload the page to search.</p>`;
-}
+const DetailsSearch = onDemand('Search', 'search', () => import('./search.js'));
 
 /** What is paused on a board, and the way to let it go on. */
 const Pauses = ({ board, pauses, changed }) => pauses.map((pause) => html`

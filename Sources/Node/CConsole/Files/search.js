@@ -1,11 +1,11 @@
 // Finds jobs by their details. The node reads every job for that, a part with each request, so a search runs once and can be stopped.
 import { useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { address, allBoards, boardPath, getBoards, getExactly, stateLink } from './data.js';
+import { address, allBoards, boardPath, getExactly, stateLink } from './data.js';
 import { count, html, plural } from './format.js';
 import { Empty, Problem, lossesOf, note } from './ui.js';
 import { holdsOf, withState, withStates } from './states.js';
 import {
-  Rows, archiveLink, boardsFor, isOfDetails, isOnTab, isState, listPath, pageLength, sizeOf, stateOf, terms, withoutState,
+  Rows, archiveLink, boardsToSearch, isOfDetails, isOnTab, isState, listPath, pageLength, sizeOf, stateOf, terms, withoutState,
 } from './jobs.js';
 
 /**
@@ -19,7 +19,7 @@ const beginning = { boards: null, cursor: null, total: NaN, scanned: 0, unreadab
 /** The boards to search, and their jobs if the boards' counters tell how many. */
 async function plan(query, signal) {
   const isAll = query.board === allBoards;
-  const counters = isAll ? boardsFor((await getBoards(signal)).boards, query) : [(await holdsOf(query.board, signal)).status];
+  const counters = isAll ? (await boardsToSearch(query, signal)).boards : [(await holdsOf(query.board, signal)).status];
   const isCounted = !query.stored && counters.every(Boolean) && terms(query.filter).every((one) => isState(one) || isOfDetails(one));
   const states = (stateOf(query.filter) ?? '').toLowerCase().split(',');
   return {

@@ -1,5 +1,5 @@
 // What people call the state of a job. An unclaimed job that no worker can claim is suspended, held, waiting, paused or limited.
-import { address, boardPath, get, now } from './data.js';
+import { address, allBoards, boardPath, get, now } from './data.js';
 
 /**
  * @typedef {object} Job as in `openapi.json`
@@ -24,12 +24,33 @@ export function withState(job, pauses = [], isLimited = false) {
 /** @type {(job: Job) => boolean} */
 export const isFinished = (job) => ['COMPLETE', 'TRASHED'].includes(job.state);
 
+/** @type {(failure: ?string) => boolean} Nodes write this for a step's failed attempt, which ends no claim. */
+export const isOfStep = (failure) => /^step '.*': /s.test(failure ?? '');
+
+/** @type {(job: Job) => boolean} Jobs in lists have only the first step that they wait for, without `attempt_of`. */
+export const isInStepBackoff = (job) => job.state === 'UNCLAIMED'
+  && (job.steps ?? [job.suspended?.step]).some((step) => step?.state === 'pending' && step.name.startsWith('$attempt:'));
+
+/** @type {(job: Job) => boolean} Whether a step may have failed attempts, and no outcome yet. */
+function mayBeRetrying(job) {
+  if (!job.steps) return !job.suspended || job.suspended.count > 1 || isInStepBackoff(job);
+  const settled = new Set(job.steps.filter(({ state }) => state !== 'reopened').map(({ name }) => name));
+  return job.steps.some((step) => step.attempt_of && !settled.has(step.attempt_of));
+}
+
 /** @type {(job: Job) => boolean} Whether the job has got further since its last failure. */
-export const isOvercome = (job) => job.state === 'COMPLETE'
-  || (job.state !== 'TRASHED' && Boolean(job.suspended || job.overcome_failures >= job.failures));
+export const isOvercome = (job) => job.state === 'COMPLETE' || (job.state !== 'TRASHED'
+  && (job.step_failures && isOfStep(job.last_failure) ? !mayBeRetrying(job) : Boolean(job.suspended || job.overcome_failures >= job.failures)));
 
 /** @type {(job: Job) => number} The failures that count towards its limit. */
 export const countedFailures = (job) => job.failures - ((job.max_failures_is_default && job.overcome_failures) || 0);
+
+/** @type {(job: Job) => number} With the failed attempts of its steps, which count towards no limit of the job. */
+export const allFailures = (job) => countedFailures(job) + (job.step_failures ?? 0);
+
+/** @type {(error: any) => ?string} A step's error as the libraries store it; null for any other value. */
+export const errorText = (error) => (typeof error?.type === 'string' && typeof error.message === 'string'
+  ? `${error.type}: ${error.message}${typeof error.stack === 'string' ? `\n${error.stack}` : ''}` : null);
 
 /** @type {(job: Job) => ?object} A failed step that the job may have made up for. Jobs in lists lack their steps. */
 export const handledFailure = (job) => job.strict && job.steps?.findLast((step) => step.state === 'failed' && step.handled);
@@ -40,6 +61,9 @@ export const handledFailure = (job) => job.strict && job.steps?.findLast((step) 
  */
 export const withoutAttempts = (names, prefix) =>
   names.replace(/(?<=^|, )\$attempt:(.*?):\d+(?=$|, | and \d+ more$)/gs, (_, step) => prefix + step);
+
+/** @type {(names: string) => string} The answer to a request is a step that is named after the wait. */
+export const withAnswers = (names) => names.replace(/(?<=^|, )\$answer:/g, 'answer to ');
 
 /** @type {(checkpoint: any) => boolean} */
 export const isEnvelope = (checkpoint) => checkpoint?.$steps?.constructor === Object;
@@ -65,7 +89,7 @@ export const readGroup = async (board, name, signal) =>
 /** @type {(board: string, signal: AbortSignal) => Promise<Holds>} */
 export async function holdsOf(board, signal) {
   // A board without jobs is not found.
-  const status = await get(`${boardPath(board)}?fresh=false`, signal).catch(() => null);
+  const status = board === allBoards ? null : await get(`${boardPath(board)}?fresh=false`, signal).catch(() => null);
   const page = status?.limited > 0 ? await get(`${boardPath(board)}/groups?fresh=false&limit=1000`, signal) : { groups: [] };
   const room = new Map(page.groups.map((group) => [group.group, roomIn(group)]));
   return { status, pauses: status?.pauses ?? [], room, lookups: page.cursor ? 20 : 0 };

@@ -2,8 +2,8 @@
 import { useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { clock, count, html, plural } from './format.js';
 import { length } from './axis.js';
-import { Age, Copy, JSONText, JobLink, Sign, brief } from './ui.js';
-import { isEnvelope, isFinished } from './states.js';
+import { Age, Copy, Failure, JSONText, JobLink, Sign, brief } from './ui.js';
+import { errorText, isEnvelope, isFinished, withAnswers } from './states.js';
 import { openAction, restoreFrom } from './actions.js';
 
 /**
@@ -42,6 +42,8 @@ export function foldAttempts(steps) {
   const attemptsOf = Map.groupBy(steps.filter((step) => step.attempt_of), (step) => step.attempt_of);
   const recorded = new Set(steps.map(({ name }) => name));
   return steps.flatMap((step) => {
+    // The marks that runs leave for each other mean nothing to people.
+    if (step.name.startsWith('$retry#parts:')) return [];
     const name = step.attempt_of ?? step.name, attempts = attemptsOf.get(name);
     if (!attempts) return step;
     if (step.attempt_of) return step === attempts.at(-1) && !recorded.has(name) ? retrying(name, attempts) : [];
@@ -67,17 +69,22 @@ function Value({ value }) {
       <summary><code>${line}</code></summary>${isOpen && html`<${JSONText} value=${value} />`}</details>`;
 }
 
+/** @param {{value: any}} properties Its first line opens to the stack. */
+const StepError = ({ value }) => (errorText(value) === null ? html`<${Value} value=${value} />`
+  : html`<${Failure} text=${errorText(value)} /><${Value} value=${value.details} />`);
+
 /** @param {{step: Step}} properties */
 function Attempts({ step }) {
   const [isOpen, setOpen] = useState(false);
+  const counted = step.attempts.filter(isCounted);
   return html`
     <details class="attempts" onToggle=${(event) => setOpen(event.target.open)}>
       <summary>${attemptsInWords(step)}</summary>
       ${isOpen && step.attempts.map((one) => html`
         <div class="attempt" key=${one.name}>
-          <p class="muted">failed at ${clock(one.started_on)}${one.duration_ms && `, after ${length(one.duration_ms)}`}${
-            !isCounted(one) && ', before a restore'}</p>
-          <${Value} value=${one.value} />
+          <p class="muted">${isCounted(one) && `attempt ${counted.indexOf(one) + 1} `}failed at ${clock(one.started_on)}${
+            one.duration_ms && `, after ${length(one.duration_ms)}`}${!isCounted(one) && ', before a restore'}</p>
+          <${StepError} value=${one.value} />
         </div>`)}
     </details>`;
 }
@@ -87,8 +94,15 @@ export const stepSigns = {
   withdrawn: 'WAITING',
 };
 
+/** @type {(wait: Step, job: Job) => boolean} The answer to a wait with a very long name has a digest in its own. */
+function lacksAnswer({ name }, { steps }) {
+  const answer = `$answer:${name}`;
+  return new TextEncoder().encode(answer).length <= 255 && !steps.some((step) => step.name === answer);
+}
+
 /** @type {(step: Step, job: Job) => any} What the sign and the value leave unsaid. */
-function remark({ kind, state, until, signal, child, referenced, handled, isRetrying }, job) {
+function remark(step, job) {
+  const { kind, state, until, signal, request, child, referenced, handled, isRetrying } = step;
   const isPending = state === 'pending';
   const end = isPending ? isFinished(job) && 'was pending when the job ended'
     : { withdrawn: 'lost its race, and was withdrawn', reopened: child ? 'will be called again' : 'will run again' }[state];
@@ -101,6 +115,7 @@ function remark({ kind, state, until, signal, child, referenced, handled, isRetr
     case 'sleep': return `${isPending ? 'sleeps' : 'slept'} until ${clock(until)}`;
     case 'signal':
       if (isPending) return `waits for the signal ${signal}${until ? `, until ${clock(until)}` : ''}`;
+      if (request) return `got the request ${signal}${lacksAnswer(step, job) ? ', and has not answered it' : ''}`;
       return state === 'done' ? `got the signal ${signal}` : `timed out without the signal ${signal}`;
     case 'child':
       return html`child <${JobLink} to=${child} /> ${{ pending: 'has not ended', failed: 'was trashed' }[state]
@@ -136,7 +151,7 @@ function Pages({ items, first = 0, children }) {
 }
 
 /** @param {{job: Job, changed: () => void}} properties Opens at the first step that is pending. */
-export function Steps({ job, changed }) {
+function Steps({ job, changed }) {
   const steps = foldAttempts(stepsOf(job));
   // Nodes know a step only once it has an outcome, and every restore repeats one that has none.
   const restore = ({ name, isRetrying }) => !isRetrying && html`
@@ -145,17 +160,21 @@ export function Steps({ job, changed }) {
     <section class="panel steps">
       <h2>Steps <${Copy} text=${() => JSON.stringify(stepsOf(job))} what="steps" /></h2>
       <${Pages} items=${steps} first=${Math.max(0, steps.findIndex(({ state }) => state === 'pending'))}>${(step) => html`
-        <span><${Sign} state=${stepSigns[step.state] ?? 'WAITING'} /> ${step.name}</span>
-        <div><p>${remark(step, job)}</p><${Value} value=${step.value} />
+        <span><${Sign} state=${stepSigns[step.state] ?? 'WAITING'} /> ${withAnswers(step.name)}</span>
+        <div><p>${remark(step, job)}</p><${step.isRetrying || step.state === 'failed' ? StepError : Value} value=${step.value} />
           ${step.attempts && html`<${Attempts} step=${step} />`}</div>
         <div class="when muted"><p>${times(step, job)}</p>${restoreFrom(step.name).fits(job) && restore(step)}</div>`}<//>
     </section>`;
 }
 
 /** @param {{signals?: object[]}} properties */
-export const Inbox = ({ signals }) => signals && html`
+const Inbox = ({ signals }) => signals && html`
   <section class="panel inbox">
     <h2>Inbox <span class="muted">signals that no wait has taken</span></h2>
-    <${Pages} items=${signals}>${({ name, value, sent_on: time }) => html`
-      <span>${name}</span><div><${Value} value=${value} /></div><time class="when muted" datetime=${time}>${clock(time)}</time>`}<//>
+    <${Pages} items=${signals}>${({ name, value, request, sent_on: time }) => html`
+      <span>${name}</span><div>${request && html`<p>a request, which waits for an answer</p>`}<${Value} value=${value} /></div>
+      <time class="when muted" datetime=${time}>${clock(time)}</time>`}<//>
   </section>`;
+
+/** @param {{job: Job, changed: () => void}} properties */
+export const StepsAndInbox = ({ job, changed }) => html`<${Steps} job=${job} changed=${changed} /><${Inbox} signals=${job.signals} />`;

@@ -1,6 +1,6 @@
 // Pieces that all pages use.
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { allBoards, cell, go, linkTo, useCell, useNow } from './data.js';
+import { allBoards, cell, go, linkTo, useCell, useData, useNow } from './data.js';
 import { clock, count, escaped, html, span, uuidStart } from './format.js';
 
 /** Each state with its sign, so that colour is never all that tells them apart. */
@@ -24,13 +24,14 @@ export const JobLink = ({ to: { board, uuid } }) => html`
 /** At most two lines of a name, so that one row can't fill the screen. */
 export const short = (text) => text && html`<span class="short" title=${escaped(text)}>${text}</span>`;
 
-/** One line of a failure, which opens to all of it. Python has the cause in the last line. */
+/** One line of a failure, which opens to all of it. Python's traceback has the error in its last line that isn't indented. */
 export function Failure({ text, isPast }) {
   if (!text) return null;
   const lines = text.trim().split(/\r?\n/);
+  const summary = text.startsWith('Traceback (most recent call last)') ? lines.findLast((line) => /^\S/.test(line)) : lines[0];
   const [look, start] = isPast ? ['failure muted', 'Overcome: '] : ['failure'];
   return lines.length === 1 && text.length < 60 ? html`<span class=${look}>${start}${text}</span>` : html`
-    <details class=${look}><summary>${start}${lines.at(/^Traceback/.test(text) ? -1 : 0)}</summary><pre>${text}</pre></details>`;
+    <details class=${look}><summary>${start}${summary}</summary><pre>${text}</pre></details>`;
 }
 
 /** How long ago something was, or how long it still takes; goes on by itself. */
@@ -161,6 +162,16 @@ export function Loaded({ from, children }) {
   if (from.data) return children(from.data);
   return from.error ? html`<${Problem} error=${from.error} retry=${from.reload} />` : html`<${Skeleton} />`;
 }
+
+/**
+ * A component whose code is loaded when it is first drawn, to keep the first visit short. `Scripts/check-console` lists such files.
+ * @param {string} name its name in the module that `load` imports
+ * @param {string} purpose what the user can't do without it
+ */
+export const onDemand = (name, purpose, load) => function Deferred(properties) {
+  const { data, error } = useData(`code/${name}`, null, load);
+  return data ? html`<${data[name]} ...${properties} />` : error && html`<p class="late small">Reload the page to ${purpose}.</p>`;
+};
 
 // MARK: Notes
 

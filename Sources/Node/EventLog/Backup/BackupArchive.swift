@@ -3,33 +3,36 @@
 package enum BackupArchive {
     /// A length of 0, the size, and the SHA-256.
     package static let endBytes = BackupHeader.lengthBytes + 8 + BackupHeader.trailerBytes
-    static let maxItemBytes = 1 + JournalBlockHeader.byteCount + Int(JournalBlock.maximumBytes)
+    static let maxItemBytes = 1 + ArchiveBlockHeader.byteCount + Int(ArchiveBlock.maximumBytes)
     static let truncation = EventLogError(.damaged, "the backup is truncated inside its archive, or has bytes after its end")
 
     /// Turns stored blocks into items. Also returns the position after the last one. Throws `damaged`.
     package static func items(
-        for blocks: [UInt8], of kind: JournalOptions.Kind
+        for blocks: [UInt8], of kind: ArchiveOptions.Kind
     ) throws(EventLogError) -> (bytes: [UInt8], next: UInt64) {
-        var (rest, bytes, next) = (blocks[...], [UInt8](), 0 as UInt64)
+        var rest = blocks[...]
+        var bytes = [UInt8]()
+        var next = 0 as UInt64
         while !rest.isEmpty {
-            guard let header = rest.withUnsafeBytes({ JournalBlockHeader($0) }), header.blockBytes <= rest.count else {
+            guard let header = rest.withUnsafeBytes({ ArchiveBlockHeader($0) }), header.blockBytes <= rest.count else {
                 throw EventLogError(.damaged, "a block of the archive is damaged")
             }
             withUnsafeBytes(of: UInt32(1 + header.blockBytes).littleEndian) { bytes += $0 }
             bytes.append(kind == .events ? 0 : 1)
             bytes += rest.prefix(header.blockBytes)
-            (rest, next) = (rest.dropFirst(header.blockBytes), header.end)
+            rest = rest.dropFirst(header.blockBytes)
+            next = header.end
         }
         return (bytes, next)
     }
 
     /// Nil if the item is not what was written.
-    static func block(in item: [UInt8], cluster: UInt64) -> (JournalOptions.Kind, JournalBlock)? {
+    static func block(in item: [UInt8], cluster: UInt64) -> (ArchiveOptions.Kind, ArchiveBlock)? {
         let stored = Array(item.dropFirst())
-        guard item[0] <= 1, let header = stored.withUnsafeBytes({ JournalBlockHeader($0) }),
+        guard item[0] <= 1, let header = stored.withUnsafeBytes({ ArchiveBlockHeader($0) }),
             let payload = header.payload(of: stored, cluster: cluster)
         else { return nil }
-        let block = JournalBlock(first: header.first, count: header.count, time: header.time, payload: payload)
+        let block = ArchiveBlock(first: header.first, count: header.count, time: header.time, payload: payload)
         return (item[0] == 0 ? .events : .finished, block)
     }
 

@@ -10,6 +10,7 @@ package struct BackupDetails {
     /// `bytes`: the size of all `count` records.
     package init(count: Int, bytes: UInt64, lacking: Int, next: @escaping () throws(EventLogError) -> DetailsRecord?) {
         fileBytes = bytes + UInt64((count + 1) * BackupHeader.lengthBytes)
-        (self.lacking, self.next) = (lacking, next)
+        self.lacking = lacking
+        self.next = next
     }
 }

@@ -39,7 +39,8 @@ struct BackupExtent {
 
     func header(after snapshot: SnapshotFile?, version: String, time: UInt64) throws(EventLogError) -> BackupHeader {
         let base = snapshot?.contents.last ?? .beforeFirst
-        var (last, bytes) = (base, UInt64(BackupHeader.byteCount + BackupHeader.trailerBytes))
+        var last = base
+        var bytes = UInt64(BackupHeader.byteCount + BackupHeader.trailerBytes)
         if let snapshot {
             let lengths = (1 + snapshot.contents.chunks.count) * BackupHeader.lengthBytes
             bytes += UInt64(lengths + snapshot.contents.encoded().count) + snapshot.storedByteCount

@@ -14,7 +14,9 @@ package struct BackupHeader: Sendable, Equatable {
     /// The size of the length before each item.
     static let lengthBytes = 4
     private static let magic: UInt32 = 0x6b61_626a
-    private static let (versionOffset, nameOffset, digestOffset) = (172, 236, 496)
+    private static let versionOffset = 172
+    private static let nameOffset = 236
+    private static let digestOffset = 496
 
     /// The node whose data it is.
     package var identity: LogIdentity
@@ -52,8 +54,11 @@ package struct BackupHeader: Sendable, Equatable {
             }
             base.write(to: bytes, at: 56)
             last.write(to: bytes, at: 112)
-            let (version, name) = (version.utf8.prefix(Self.nameOffset - Self.versionOffset), identity.cluster.utf8)
-            (bytes[168], bytes[169], bytes[170]) = (UInt8(version.count), UInt8(name.count), isFromFolder ? 1 : 0)
+            let version = version.utf8.prefix(Self.nameOffset - Self.versionOffset)
+            let name = identity.cluster.utf8
+            bytes[168] = UInt8(version.count)
+            bytes[169] = UInt8(name.count)
+            bytes[170] = isFromFolder ? 1 : 0
             bytes[171] = hasDetails && hasArchive ? 1 : 0
             bytes.put(hasDetails ? lackingDetails : 0, at: 492)
             UnsafeMutableRawBufferPointer(rebasing: bytes[Self.versionOffset...]).copyBytes(from: version)

@@ -14,7 +14,7 @@ package struct BackupReader: Sendable {
         /// The next entry after the snapshot.
         case entry(Entry)
         /// The next block of a part of the archive. They follow the last entry.
-        case archived(JournalOptions.Kind, JournalBlock)
+        case archived(ArchiveOptions.Kind, ArchiveBlock)
     }
 
     /// The table of a snapshot of 800 GiB is no larger than the largest block.
@@ -24,7 +24,8 @@ package struct BackupReader: Sendable {
     package private(set) var header: BackupHeader?
     private var buffer: [UInt8] = []
     /// How much of the buffer was read, and the same in the file.
-    private var (start, offset) = (0, 0 as UInt64)
+    private var start = 0
+    private var offset = 0 as UInt64
     private var hash = SHA256()
     /// The snapshot's table, and how many of its chunks were read.
     private var contents: SnapshotContents?
@@ -34,7 +35,7 @@ package struct BackupReader: Sendable {
     /// The last entry so far.
     private var tip = EntrySummary.beforeFirst
     /// The position after the last block of each part; nil until the entries have ended.
-    private var archiveEnds: [JournalOptions.Kind: UInt64]?
+    private var archiveEnds: [ArchiveOptions.Kind: UInt64]?
     private var digest: [UInt8]?
 
     package init() {}
@@ -135,7 +136,8 @@ package struct BackupReader: Sendable {
 
     /// The bytes that end a backup after its archive. Precondition: `next` has returned all that was added.
     package var ending: [UInt8] {
-        var (bytes, hash) = (BackupArchive.end(at: offset), hash)
+        var bytes = BackupArchive.end(at: offset)
+        var hash = hash
         bytes.withUnsafeBytes { hash.update(bufferPointer: $0) }
         bytes += hash.finalize()
         return bytes

@@ -61,9 +61,12 @@ package final class BackupSource {
                 header.hasArchive = found ?? .one >= .four
             }
             let details = try snapshot.flatMap(find)
-            (header.hasDetails, header.lackingDetails) = (details != nil, UInt32(clamping: details?.lacking ?? 0))
+            header.hasDetails = details != nil
+            header.lackingDetails = UInt32(clamping: details?.lacking ?? 0)
             header.fileBytes += details?.fileBytes ?? 0
-            (self.header, self.details, detailsBytes) = (header, details, details?.fileBytes ?? 0)
+            self.header = header
+            self.details = details
+            detailsBytes = details?.fileBytes ?? 0
         } catch {
             snapshot?.close()
             reading.close()

@@ -23,7 +23,7 @@ package enum RestoreMarker {
                 folder.leftovers + folder.spares + folder.segments.map(FileNames.segment)
                 + [FileNames.superblock, FileNames.generation(folder.generation)] + folder.founders.map(FileNames.founders)
             for name in try disk.list() where log.contains(name) || FileNames.snapshotIndex(name) != nil { try disk.remove(name) }
-            for name in try disk.list() where !keepingArchive && FileNames.isOfJournal(name) { try disk.remove(name) }
+            for name in try disk.list() where !keepingArchive && FileNames.isOfArchive(name) { try disk.remove(name) }
             for name in try disk.list() where !keepingDetails && FileNames.isOfDetails(name) { try disk.remove(name) }
             try disk.syncFolder()
         } catch {

@@ -26,7 +26,8 @@ package struct DetailsFile: Sendable, Equatable {
 
     /// Damage is no error. Throws `newer`, `wrongIdentity`, and `missing`, `transient` or `disk` if the file can't be opened.
     package init(_ number: UInt32, on disk: any Disk, cluster: UInt64, reading depth: Depth) throws(EventLogError) {
-        let (name, layout) = (FileNames.details(number), DetailsLayout(cluster: cluster))
+        let name = FileNames.details(number)
+        let layout = DetailsLayout(cluster: cluster)
         let file: FileID
         do { file = try disk.open(name, create: false) } catch { throw EventLogError(reading: error) }
         defer { disk.close(file) }

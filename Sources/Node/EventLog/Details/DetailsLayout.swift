@@ -115,7 +115,8 @@ struct DetailsLayout {
     func copies(in index: UnsafeRawBufferPointer, at start: Int, file: UInt32) -> [DetailsCopy]? {
         let checked = index.part(0..<index.count - 8)
         guard index.integer(at: checked.count) == XXH64.checksum(checked, seed: cluster) else { return nil }
-        var (copies, offset) = ([DetailsCopy](), Self.headerBytes)
+        var copies = [DetailsCopy]()
+        var offset = Self.headerBytes
         for entry in stride(from: 0, to: index.count - Self.trailerBytes, by: Self.entryBytes) {
             let size: UInt32 = index.integer(at: entry + 8)
             guard Self.copyBytes.contains(Int(size)), offset + Int(size) <= start else { return nil }

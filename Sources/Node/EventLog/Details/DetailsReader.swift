@@ -14,7 +14,9 @@ package final class DetailsReader {
 
     package init(on disk: any Disk, cluster: UInt64, maxOpenFiles: Int = 8) {
         invariant(maxOpenFiles > 0, "a reader needs a descriptor")
-        (self.disk, layout, self.maxOpenFiles) = (disk, DetailsLayout(cluster: cluster), maxOpenFiles)
+        self.disk = disk
+        layout = DetailsLayout(cluster: cluster)
+        self.maxOpenFiles = maxOpenFiles
     }
 
     deinit { closeAll() }

@@ -17,7 +17,8 @@ package struct DetailsRecord: Sendable, Equatable {
 
     /// Compresses the details if that saves more than an eighth.
     package init(_ large: LargeDetails) {
-        let (reference, details) = (large.reference, large.bytes)
+        let reference = large.reference
+        let details = large.bytes
         invariant((1...Self.maximumLength).contains(details.count), "details of \(details.count) bytes at position \(large.key)")
         self.reference = reference
         bytes = details.withUnsafeBytes { raw in
@@ -55,7 +56,8 @@ package struct DetailsRecord: Sendable, Equatable {
     /// The size of the record that begins with these bytes; nil if none can.
     static func size(startingWith bytes: UnsafeRawBufferPointer) -> Int? {
         guard bytes.count >= headerBytes else { return nil }
-        let (length, stored): (UInt32, UInt32) = (bytes.integer(at: 16), bytes.integer(at: 20))
+        let length: UInt32 = bytes.integer(at: 16)
+        let stored: UInt32 = bytes.integer(at: 20)
         return stored > 0 && stored <= length && length <= maximumLength ? headerBytes + Int(stored) : nil
     }
 

@@ -15,7 +15,10 @@ struct DetailsScanner {
     private(set) var readError: String?
 
     init(_ file: FileID, number: UInt32, size: UInt64, on disk: any Disk, layout: DetailsLayout) {
-        (self.disk, self.file, self.number, self.layout) = (disk, file, number, layout)
+        self.disk = disk
+        self.file = file
+        self.number = number
+        self.layout = layout
         self.size = min(Int(clamping: size), DetailsLayout.maximumBytes)
     }
 
@@ -31,7 +34,8 @@ struct DetailsScanner {
 
     /// Finds the intact records without the index, in the order of their offsets.
     mutating func scan() -> [DetailsCopy] {
-        var (copies, offset) = ([DetailsCopy](), DetailsLayout.headerBytes)
+        var copies = [DetailsCopy]()
+        var offset = DetailsLayout.headerBytes
         while offset + DetailsLayout.leadBytes < size {
             let lead = cover(offset..<offset + DetailsLayout.leadBytes)
             guard let count = window.bytes.withUnsafeBytes({ layout.size(startingWith: $0.part(lead), at: offset) }),

@@ -10,7 +10,10 @@ package final class DetailsStore {
         let file: FileID
         var copies: [DetailsCopy] = []
 
-        init(number: UInt32, file: FileID) { (self.number, self.file) = (number, file) }
+        init(number: UInt32, file: FileID) {
+            self.number = number
+            self.file = file
+        }
 
         /// The offset after the last record. A full disk may have left a part of a write behind it.
         var end: Int { copies.last.map { Int($0.end) } ?? DetailsLayout.headerBytes }
@@ -32,7 +35,9 @@ package final class DetailsStore {
         on disk: any Disk, cluster: UInt64, maxFileBytes: Int = 64 << 20, found: (DetailsFile) -> Void
     ) throws(EventLogError) {
         invariant(maxFileBytes <= DetailsLayout.maximumBytes, "details files of \(maxFileBytes) bytes")
-        (self.disk, layout, self.maxFileBytes) = (disk, DetailsLayout(cluster: cluster), maxFileBytes)
+        self.disk = disk
+        layout = DetailsLayout(cluster: cluster)
+        self.maxFileBytes = maxFileBytes
         let closed = try DetailsFile.numbers(on: disk)
         for number in closed { found(try DetailsFile(number, on: disk, cluster: cluster, reading: .index)) }
         do {
@@ -54,10 +59,14 @@ package final class DetailsStore {
         try refuseIfPoisoned()
         guard !records.isEmpty else { return [] }
         let open = if let open = self.open { open } else { try begin() }
-        var (copies, bytes) = ([DetailsCopy](), open.copies.isEmpty ? layout.header : [])
-        let (start, held) = (open.end - bytes.count, open.copies.count)
+        var copies = [DetailsCopy]()
+        var bytes = open.copies.isEmpty ? layout.header : []
+        let start = open.end - bytes.count
+        let earlier = open.copies.count
         for record in records {
-            let (offset, size, count) = (start + bytes.count, DetailsLayout.size(of: record), held + copies.count + 1)
+            let offset = start + bytes.count
+            let size = DetailsLayout.size(of: record)
+            let count = earlier + copies.count + 1
             guard count == 1 || offset + size + DetailsLayout.indexBytes(entries: count) <= maxFileBytes else { break }
             layout.append(record, at: offset, to: &bytes)
             copies.append(DetailsCopy(key: record.reference.key, file: open.number, offset: UInt32(offset), size: UInt32(size)))
@@ -108,7 +117,8 @@ package final class DetailsStore {
         guard lastNumber < .max else { throw EventLogError(.tooLarge, "no number follows \(FileNames.details(lastNumber))") }
         do {
             let new = OpenFile(number: lastNumber + 1, file: try disk.open(FileNames.openDetails(lastNumber + 1), create: true))
-            (open, lastNumber) = (new, new.number)
+            open = new
+            lastNumber = new.number
             return new
         } catch {
             throw failure(error)

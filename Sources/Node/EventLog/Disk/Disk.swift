@@ -36,12 +36,12 @@ package protocol Disk: AnyObject {
     func syncFolder() throws(DiskError)
     /// The number of bytes that can still be written.
     func freeSpace() throws(DiskError) -> UInt64
-    /// The space that `hold` has taken, also in an earlier process. It doesn't count as free.
-    func heldSpace() throws(DiskError) -> UInt64
-    /// Takes or frees space until this much is held. After `noSpace`, some of the difference may be.
+    /// The space that `setReservedSpace` has taken, also in an earlier process. It doesn't count as free.
+    func reservedSpace() throws(DiskError) -> UInt64
+    /// Takes or frees space until this much is reserved. After `noSpace`, some of the difference may be.
     ///
-    /// This call, `heldSpace` and `freeSpace` may be made on any thread.
-    func hold(_ bytes: UInt64) throws(DiskError)
+    /// This call, `reservedSpace` and `freeSpace` may be made on any thread.
+    func setReservedSpace(_ bytes: UInt64) throws(DiskError)
     /// Takes as long as a small write and its sync, and changes no data.
     func probe() throws(DiskError)
 }
@@ -53,9 +53,9 @@ extension Disk {
 
     package func dropCache(of file: FileID) {}
 
-    package func heldSpace() throws(DiskError) -> UInt64 { 0 }
+    package func reservedSpace() throws(DiskError) -> UInt64 { 0 }
 
-    package func hold(_ bytes: UInt64) throws(DiskError) {}
+    package func setReservedSpace(_ bytes: UInt64) throws(DiskError) {}
 
     package func writeBehind(_ file: FileID) {}
 

@@ -1,15 +1,15 @@
 package import Consensus
 import Synchronization
 
-/// Holds the reserve of a `DiskBudget` on a node's disk, and tells each use how much room it has. All of the node's threads share
-/// one.
+/// Allocates the reserve of a `DiskBudget` on a node's disk, and tells each use how much room it has. All of the node's threads
+/// share one.
 ///
 /// `@unchecked`: it makes only those calls of the disk that any thread may make.
 package final class DiskReserve: @unchecked Sendable {
     /// A quota shows only when a write fails, while the file system goes on reporting free space.
     private enum Quota: Equatable {
         case unseen
-        /// To be measured by trying how much can be held.
+        /// To be measured by trying how much can be reserved.
         case suspected
         /// The space that it leaves, the reserve included.
         case leaving(UInt64)
@@ -17,10 +17,10 @@ package final class DiskReserve: @unchecked Sendable {
 
     private struct State {
         var budget: DiskBudget
-        /// Until then it keeps what an earlier process has held, and takes no more.
-        var isHolding = false
+        /// False until the first `renew`. Until then the reserve stays as an earlier process has left it.
+        var isReserving = false
         var quota = Quota.unseen
-        /// Some file systems, such as ZFS, agree to hold space and don't. Only `renew` tries those again.
+        /// Some file systems, such as ZFS, agree to reserve space and don't. Only `renew` tries those again.
         var isFutile = false
     }
 
@@ -38,11 +38,11 @@ package final class DiskReserve: @unchecked Sendable {
         set { state.withLock { $0.budget = newValue } }
     }
 
-    /// To be called regularly. Holds what the budget asks for from now on, as far as possible, and returns the node's space with
-    /// the reserve.
+    /// To be called regularly. Reserves what the budget asks for from now on, as far as possible, and returns the node's space
+    /// with the reserve.
     func renew() throws(DiskError) -> UInt64 {
         try state.withLock { state throws(DiskError) in
-            state.isHolding = true
+            state.isReserving = true
             state.isFutile = false
             if state.quota != .unseen { state.quota = .suspected }
             return try measure(&state)
@@ -67,52 +67,56 @@ package final class DiskReserve: @unchecked Sendable {
     @discardableResult
     func ranShort(of bytes: UInt64, for use: DiskBudget.Use) -> Bool {
         state.withLock { state in
-            guard let held = try? disk.heldSpace() else { return false }
-            let (allowed, cushion) = (state.budget.room(for: use, in: held), state.budget.cushionBytes)
-            if state.isHolding, state.quota == .unseen, (try? disk.freeSpace()) ?? 0 > bytes + state.budget.segmentBytes {
+            guard let reserved = try? disk.reservedSpace() else { return false }
+            let allowed = state.budget.room(for: use, in: reserved)
+            let cushion = state.budget.cushionBytes
+            if state.isReserving, state.quota == .unseen, (try? disk.freeSpace()) ?? 0 > bytes + state.budget.segmentBytes {
                 state.quota = .suspected
             }
             guard allowed >= max(1, bytes) else { return false }
-            return (try? disk.hold(held - min(allowed, bytes + cushion))) != nil
+            return (try? disk.setReservedSpace(reserved - min(allowed, bytes + cushion))) != nil
         }
     }
 
     /// Freed space goes to the reserve first, since every use measures before it writes.
     private func measure(_ state: inout State) throws(DiskError) -> UInt64 {
-        var (held, free) = (try disk.heldSpace(), try disk.freeSpace())
-        var space = held + min(free, .max / 2)
-        guard state.isHolding, !state.isFutile else { return space }
-        let (needed, cushion) = (state.budget.reserveBytes, state.budget.cushionBytes)
+        var reserved = try disk.reservedSpace()
+        let free = try disk.freeSpace()
+        var space = reserved + min(free, .max / 2)
+        guard state.isReserving, !state.isFutile else { return space }
+        let needed = state.budget.reserveBytes
+        let cushion = state.budget.cushionBytes
         // With plenty of space it holds a little more, so that a busy node seldom has to resize the file.
         let plenty = state.budget.left(by: .archive) + 2 * state.budget.segmentBytes
         if state.quota == .suspected {
-            let limit = min(space, max(held, plenty))
-            let reached = grow(from: held, toward: limit, step: cushion)
+            let limit = min(space, max(reserved, plenty))
+            let reached = grow(from: reserved, toward: limit, step: cushion)
             state.quota = reached == limit ? .unseen : .leaving(reached)
-            held = max(held, min(needed, reached - min(reached, cushion)))
-            try? disk.hold(held)
+            reserved = max(reserved, min(needed, reached - min(reached, cushion)))
+            try? disk.setReservedSpace(reserved)
         }
-        if case .leaving(let left) = state.quota { space = min(space, max(left, held)) }
+        if case .leaving(let left) = state.quota { space = min(space, max(left, reserved)) }
         let ahead = space >= plenty ? state.budget.segmentBytes / 2 : 0
         let wanted = min(needed + ahead, space - min(space, cushion))
-        guard held < min(needed, wanted) || held > needed + 2 * ahead else { return space }
+        guard reserved < min(needed, wanted) || reserved > needed + 2 * ahead else { return space }
         do throws(DiskError) {
-            try disk.hold(held < needed ? wanted : needed + ahead)
-            let reached = try disk.heldSpace()
-            state.isFutile = held < needed && reached <= held
+            try disk.setReservedSpace(reserved < needed ? wanted : needed + ahead)
+            let reached = try disk.reservedSpace()
+            state.isFutile = reserved < needed && reached <= reserved
         } catch {
             state.isFutile = error.reason != .noSpace
             guard error.reason == .noSpace else { return space }
             state.quota = .suspected
-            return held
+            return reserved
         }
         return space
     }
 
     /// Holds more in doubling steps until one fails, and returns how much that was.
-    private func grow(from held: UInt64, toward limit: UInt64, step first: UInt64) -> UInt64 {
-        var (reached, step) = (held, first)
-        while reached < limit, (try? disk.hold(min(limit, reached + step))) != nil {
+    private func grow(from reserved: UInt64, toward limit: UInt64, step first: UInt64) -> UInt64 {
+        var reached = reserved
+        var step = first
+        while reached < limit, (try? disk.setReservedSpace(min(limit, reached + step))) != nil {
             reached = min(limit, reached + step)
             step *= 2
         }

@@ -8,7 +8,7 @@ enum FileNames {
     static let preparing = "preparing"
     /// Renamed to its final name when it is complete.
     static let newSnapshot = "snapshot.new"
-    /// The same for a snapshot that was fetched from a peer.
+    /// A snapshot that is being fetched from a peer. Renamed when it is complete.
     static let fetchedSnapshot = "snapshot.fetched"
     /// Exists while a restore writes the folder.
     static let restoring = "restoring"
@@ -31,23 +31,23 @@ enum FileNames {
     static func partialSnapshotIndex(_ name: String) -> UInt64? { number(name, after: "fetching-", atMost: .max) }
     /// Limited so that the next patch file's number fits in 32 bits too.
     static func patchNumber(_ name: String) -> UInt64? { number(name, after: "patch-", atMost: UInt64(Int32.max)) }
-    /// The file of a journal that begins at this position.
-    static func journal(_ position: UInt64, _ kind: JournalOptions.Kind = .events) -> String { kind.prefix + padded(position) }
-    static func journalPosition(_ name: String, _ kind: JournalOptions.Kind) -> UInt64? {
+    /// The archive file that begins at this position.
+    static func archive(_ position: UInt64, _ kind: ArchiveOptions.Kind = .events) -> String { kind.prefix + padded(position) }
+    static func archivePosition(_ name: String, _ kind: ArchiveOptions.Kind) -> UInt64? {
         number(name, after: kind.prefix, atMost: .max)
     }
     /// The index of that file.
-    static func journalIndex(_ position: UInt64, _ kind: JournalOptions.Kind = .events) -> String {
+    static func archiveIndex(_ position: UInt64, _ kind: ArchiveOptions.Kind = .events) -> String {
         kind.indexPrefix + padded(position)
     }
-    static func journalIndexPosition(_ name: String, _ kind: JournalOptions.Kind) -> UInt64? {
+    static func archiveIndexPosition(_ name: String, _ kind: ArchiveOptions.Kind) -> UInt64? {
         number(name, after: kind.indexPrefix, atMost: .max)
     }
     /// Renamed when they are complete: a file that is copied from a peer, and one that is rewritten.
-    static func journalDrafts(_ kind: JournalOptions.Kind) -> [String] { [kind.prefix + "copied", kind.prefix + "new"] }
-    static func isOfJournal(_ name: String) -> Bool {
-        [JournalOptions.Kind.events, .finished].contains {
-            journalPosition(name, $0) != nil || journalIndexPosition(name, $0) != nil || journalDrafts($0).contains(name)
+    static func archiveDrafts(_ kind: ArchiveOptions.Kind) -> [String] { [kind.prefix + "copied", kind.prefix + "new"] }
+    static func isOfArchive(_ name: String) -> Bool {
+        [ArchiveOptions.Kind.events, .finished].contains {
+            archivePosition(name, $0) != nil || archiveIndexPosition(name, $0) != nil || archiveDrafts($0).contains(name)
         }
     }
     /// A closed file of large details, and its name while it is open.
@@ -60,7 +60,7 @@ enum FileNames {
     /// An empty file whose name repeats the generation, in case both copies of the superblock are lost.
     static func generation(_ number: UInt64) -> String { "generation-" + padded(number) }
     static func generationNumber(_ name: String) -> UInt64? { number(name, after: "generation-", atMost: .max) }
-    /// The same for the founders, once the cluster file may list other nodes.
+    /// An empty file whose name repeats the founders, once the cluster file may list other nodes.
     static func founders(_ ids: [UInt64]) -> String { "founders" + ids.map { "-\($0)" }.joined() }
     static func founderIDs(_ name: String) -> [UInt64]? {
         guard name.hasPrefix("founders-") else { return nil }

@@ -9,7 +9,8 @@ package enum FileTrouble {
     package static func text(_ code: Int32, at path: String, ownFolder: String? = nil) -> String {
         let text = String(cString: strerror(code))
         guard code == EACCES else { return text }
-        var (found, status) = (path, stat())
+        var found = path
+        var status = stat()
         while stat(found, &status) != 0 {
             guard found != parent(of: found) else { return "\(text) for uid \(geteuid())" }
             found = parent(of: found)

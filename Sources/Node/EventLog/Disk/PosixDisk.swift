@@ -10,7 +10,7 @@ package final class PosixDisk: Disk {
         /// For another thread of the owner's process. Takes no lock.
         case helper
         /// The same for files that check their own records. To open one does not wait for the disk.
-        case journal
+        case selfChecking
         /// For reading beside a live node. Takes no lock and changes nothing.
         case reader
     }
@@ -74,10 +74,10 @@ package final class PosixDisk: Disk {
     private func isSame(_ file: Int32, _ named: inout stat, _ result: Int32) -> Bool {
         guard result == 0 else { return errno != ENOENT && errno != ENOTDIR }
         if let known = identities[file], known == (named.st_dev, named.st_ino) { return true }
-        var held = stat()
-        guard fstat(file, &held) == 0 else { return true }
-        identities[file] = (held.st_dev, held.st_ino)
-        return held.st_dev == named.st_dev && held.st_ino == named.st_ino
+        var own = stat()
+        guard fstat(file, &own) == 0 else { return true }
+        identities[file] = (own.st_dev, own.st_ino)
+        return own.st_dev == named.st_dev && own.st_ino == named.st_ino
     }
 
     package func list() throws(DiskError) -> [String] {
@@ -104,7 +104,7 @@ package final class PosixDisk: Disk {
         let mode = access == .reader ? O_RDONLY : create ? O_RDWR | O_CREAT : O_RDWR
         let file = try Self.opened(full(name), in: path) { openat(folder, name, mode | O_CLOEXEC | O_NOFOLLOW, 0o600) }
         names[file] = name
-        guard access != .reader, access != .journal else { return FileID(file) }
+        guard access != .reader, access != .selfChecking else { return FileID(file) }
         do {
             try refresh(FileID(file))
         } catch {
@@ -227,7 +227,7 @@ package final class PosixDisk: Disk {
         return UInt64(status.f_bavail) * UInt64(status.f_frsize)
     }
 
-    package func heldSpace() throws(DiskError) -> UInt64 {
+    package func reservedSpace() throws(DiskError) -> UInt64 {
         guard lock >= 0 else { return 0 }
         var status = stat()
         try Self.repeatableCall("fstat", full(Self.lockName)) { fstat(lock, &status) }
@@ -235,11 +235,12 @@ package final class PosixDisk: Disk {
         return UInt64(min(status.st_size, status.st_blocks * 512))
     }
 
-    package func hold(_ bytes: UInt64) throws(DiskError) {
+    package func setReservedSpace(_ bytes: UInt64) throws(DiskError) {
         guard lock >= 0 else { return }
         var status = stat()
         try Self.repeatableCall("fstat", full(Self.lockName)) { fstat(lock, &status) }
-        let (size, wanted) = (status.st_size, off_t(bytes))
+        let size = status.st_size
+        let wanted = off_t(bytes)
         if size > wanted { try Self.call("ftruncate", full(Self.lockName)) { ftruncate(lock, wanted) } }
         let start = status.st_blocks * 512 < size ? 0 : size
         guard wanted > start, case let code = posix_fallocate(lock, start, wanted - start), code != 0 else { return }

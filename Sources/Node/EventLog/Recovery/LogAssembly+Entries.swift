@@ -79,7 +79,8 @@ extension LogAssembly {
         var knownAt: UInt64 = 0
         func take(_ summary: EntrySummary?, _ sequence: UInt64?) {
             guard let summary, let sequence, sequence >= knownAt else { return }
-            (last, knownAt) = (summary, sequence)
+            last = summary
+            knownAt = sequence
         }
         take(catalog.blocks.last?.summary, catalog.blocks.last?.sequence)
         take(catalog.truncations.last?.last, catalog.truncations.last?.sequence)
@@ -92,13 +93,15 @@ extension LogAssembly {
     }
 
     mutating func findHardState() {
-        var (term, vote): (Term, NodeID?) = (0, nil)
+        var term: Term = 0
+        var vote: NodeID? = nil
         var abstainsThrough: Term = 0
         var isContradicted = false
         for next in catalog.hardStates.map(\.hardState) + (notes.map { [$0.hardState] } ?? []) {
             abstainsThrough = max(abstainsThrough, next.abstainsThrough)
             if next.term > term {
-                (term, vote) = (next.term, next.vote)
+                term = next.term
+                vote = next.vote
             } else if next.term == term, let other = next.vote {
                 isContradicted = isContradicted || (vote ?? other) != other
                 vote = other

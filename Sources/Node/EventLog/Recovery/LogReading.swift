@@ -15,7 +15,7 @@ struct LogReading {
     var patchedBlocks: Int
     /// From the superblock, or else from the name of a file.
     var generation: UInt64
-    /// The same; nil in format 1, where the cluster file names them.
+    /// From the superblock, or else from the name of a file; nil in format 1, where the cluster file names the founders.
     var founders: [UInt64]?
     private let disk: any Disk
 
@@ -34,16 +34,17 @@ struct LogReading {
             let segments = try folder.openSegments(on: disk)
             let owner = try Owner(superblock, segments, on: disk, expected: identity, isFileThere: folder.hasSuperblock)
             let first = superblock.newest?.notes?.firstSegment ?? 0
-            let held = segments.filter { $0.number >= first }
+            let current = segments.filter { $0.number >= first }
             let catalog = LogScanner.scan(
-                held, on: disk, cluster: owner.cluster, node: owner.identity.node, superblock: superblock.newest, keeping: kept)
-            if let (what, offset) = catalog.newer { throw EventLogError.newer(what, in: held[offset].name) }
+                current, on: disk, cluster: owner.cluster, node: owner.identity.node, superblock: superblock.newest, keeping: kept
+            )
+            if let (what, offset) = catalog.newer { throw EventLogError.newer(what, in: current[offset].name) }
             let (patches, blocks) = try PatchFile.open(folder.patches, on: disk, cluster: owner.cluster)
-            let scan = try LogAssembly.assemble(catalog, patches: blocks, segments: held, superblock: superblock, on: disk)
-            if superblock.newest == nil { try owner.check(scan, catalog, held) }
+            let scan = try LogAssembly.assemble(catalog, patches: blocks, segments: current, superblock: superblock, on: disk)
+            if superblock.newest == nil { try owner.check(scan, catalog, current) }
             try LogBounds.check(scan, superblock.newest, segments)
             return LogReading(
-                identity: owner.identity, cluster: owner.cluster, superblock: superblock, segments: held,
+                identity: owner.identity, cluster: owner.cluster, superblock: superblock, segments: current,
                 released: segments.filter { $0.number < first }, patches: patches, scan: scan, patchedBlocks: blocks.count,
                 generation: superblock.newest?.membership?.generation ?? folder.generation,
                 founders: superblock.newest.map(\.founders) ?? folder.founders.first, disk: disk)

@@ -44,7 +44,8 @@ struct LogScanner {
         scanner.kept = kept
         scanner.limits = segments.compactMap { scanner.start(SegmentReader($0, on: disk))?.0 }
         for (segmentIndex, segment) in segments.enumerated() {
-            let (reader, keptBefore) = (SegmentReader(segment, on: disk), kept?.byteCount ?? 0)
+            let reader = SegmentReader(segment, on: disk)
+            let keptBefore = kept?.byteCount ?? 0
             if let (prefix, _) = scanner.start(reader) { scanner.limits.removeAll { $0 == prefix } }
             scanner.catalog.ends.append(0)
             if scanner.noteNewer(reader, at: [0], segmentIndex: segmentIndex) { break }

@@ -33,7 +33,8 @@ struct FrameReplay {
     }
 
     private mutating func append(_ block: ScannedBlock) -> Bool {
-        let (entry, last) = (block.summary, state.last)
+        let entry = block.summary
+        let last = state.last
         guard block.isWhole, entry.index == last.index + 1, block.parent == last.digest, entry.term >= last.term else {
             return false
         }

@@ -8,11 +8,11 @@ extension HardState {
     private enum Ballot: UInt64 {
         case free = 0
         case cast = 1
-        case withheld = 2
+        case abstained = 2
     }
 
     func write(to bytes: UnsafeMutableRawBufferPointer, at offset: Int) {
-        let ballot: Ballot = abstainsThrough > 0 ? .withheld : vote == nil ? .free : .cast
+        let ballot: Ballot = abstainsThrough > 0 ? .abstained : vote == nil ? .free : .cast
         bytes.put(term, at: offset)
         bytes.put(ballot.rawValue, at: offset + 8)
         bytes.put(vote?.rawValue ?? abstainsThrough, at: offset + 16)
@@ -20,11 +20,12 @@ extension HardState {
 
     /// Nil for any bytes that `write` does not produce.
     init?(_ bytes: UnsafeRawBufferPointer, at offset: Int) {
-        let (term, value): (UInt64, UInt64) = (bytes.integer(at: offset), bytes.integer(at: offset + 16))
+        let term: UInt64 = bytes.integer(at: offset)
+        let value: UInt64 = bytes.integer(at: offset + 16)
         switch Ballot(rawValue: bytes.integer(at: offset + 8)) {
         case .free where value == 0: self.init(term: term, vote: nil)
         case .cast: self.init(term: term, vote: NodeID(value))
-        case .withheld where value >= max(term, 1): self.init(term: term, vote: nil, abstainsThrough: value)
+        case .abstained where value >= max(term, 1): self.init(term: term, vote: nil, abstainsThrough: value)
         default: return nil
         }
     }

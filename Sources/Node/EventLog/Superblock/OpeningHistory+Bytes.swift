@@ -12,7 +12,8 @@ extension OpeningHistory {
 
     /// Nil if there is none.
     init?(_ bytes: UnsafeRawBufferPointer, at offset: Int) {
-        let (last, count): (UInt32, UInt32) = (bytes.integer(at: offset), bytes.integer(at: offset + 4))
+        let last: UInt32 = bytes.integer(at: offset)
+        let count: UInt32 = bytes.integer(at: offset + 4)
         guard last > 0, count <= Self.most else { return nil }
         self.init(last: last, stamps: (0..<Int(count)).map { bytes.integer(at: offset + 8 + 4 * $0) })
     }

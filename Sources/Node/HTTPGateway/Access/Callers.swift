@@ -29,7 +29,9 @@ final class Callers: Sendable {
     private let state = NIOLockedValueBox(State())
 
     init(_ client: BoardClient, _ security: GatewaySecurity, logger: Logger) {
-        (self.client, self.security, self.logger) = (client, security, logger)
+        self.client = client
+        self.security = security
+        self.logger = logger
     }
 
     var reading: BudgetReading {

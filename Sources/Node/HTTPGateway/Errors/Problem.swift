@@ -98,8 +98,11 @@ extension Problem {
             self.init(ErrorCode.find(code) == nil ? "internal" : code, error.message)
         }
         outcome = error.outcome.name
-        (owner, fence, leaseUntil) = (error.owner, error.fence, error.leaseUntil)
-        (reason, oldest) = (error.reason?.rawValue, error.oldest)
+        owner = error.owner
+        fence = error.fence
+        leaseUntil = error.leaseUntil
+        reason = error.reason?.rawValue
+        oldest = error.oldest
     }
 
     static func invalid(_ message: String, key: String? = nil) -> Problem {

@@ -85,7 +85,10 @@ final class EventTail: EventObserver {
     /// What was kept stays when the events go on where it ends.
     func begin(after position: UInt64) {
         state.withLockedValue { state in
-            if state.last != position { (state.events, state.forgotten) = ([], position) }
+            if state.last != position {
+                state.events = []
+                state.forgotten = position
+            }
             state.last = position
             announce(&state)
         }
@@ -102,7 +105,8 @@ final class EventTail: EventObserver {
             state.last = last
             state.unread += events.count
             if state.unread > Self.kept, state.readers.isEmpty {
-                (state.events, state.forgotten) = ([], last)
+                state.events = []
+                state.forgotten = last
             } else {
                 state.events += events
                 while state.events.count > Self.kept { state.forgotten = state.events.removeFirst().position }
@@ -135,7 +139,8 @@ final class EventTail: EventObserver {
             guard let last = state.last, position < last else { return .caughtUp }
             guard position >= state.forgotten else { return .tooOld }
             // By bisection: the first event after the position.
-            var (start, end) = (0, state.events.count)
+            var start = 0
+            var end = state.events.count
             while start < end {
                 let middle = (start + end) / 2
                 if state.events[middle].position <= position { start = middle + 1 } else { end = middle }

@@ -24,7 +24,9 @@ struct ClaimEnding: Sendable {
     private let id: JobID
 
     init(_ fields: OperationFields) throws(Problem) {
-        (board, command, id) = (fields.want.board, try fields.command(), fields.job)
+        board = fields.want.board
+        command = try fields.command()
+        id = fields.job
     }
 
     func outcome(_ outcome: BoardRules.Outcome) -> Outcome {

@@ -10,7 +10,9 @@ struct Envelope: Sendable {
     /// `fields`: the other keys.
     init(_ fields: [Schema.Field], around name: String, count: ClosedRange<Int>) {
         schema = .object(fields + [.required(name, .json(bytes: .max))])
-        (keys, list, self.count) = (Vocabulary(fields.map(\.name) + [name]), fields.count, count)
+        keys = Vocabulary(fields.map(\.name) + [name])
+        list = fields.count
+        self.count = count
     }
 
     /// The other keys, checked, and where the items are. Throws at anything that is wrong or rare, like the direct reader.

@@ -25,14 +25,17 @@ struct ExchangeRequest {
     init(_ text: [UInt8], key: String?, _ defaults: OperationReader) throws {
         let (rest, items) = try (try? Self.envelope.open(text, limits: defaults.limits)) ?? Self.open(text, defaults.limits)
         var reader = defaults
-        (reader.who, reader.board) = (rest.string("who") ?? "", rest.string("board") ?? "")
+        reader.who = rest.string("who") ?? ""
+        reader.board = rest.string("board") ?? ""
         let sequence = rest.object("sequence")
         guard sequence == nil || key == nil else {
             throw Problem.invalid("sequence and Idempotency-Key are mutually exclusive", key: "sequence")
         }
         number = try sequence.map(Self.number)
         var random = SplitMix64(seed: Self.seed(sequence, key))
-        var (newJobs, steps, names) = (0, 0, 0)
+        var newJobs = 0
+        var steps = 0
+        var names = 0
         commands.reserveCapacity(items.count)
         operations.reserveCapacity(items.count)
         for item in items {
@@ -42,7 +45,10 @@ struct ExchangeRequest {
                     ?? reader.operation(RequestJSON(Array(text[item]), limits: reader.limits))
                 try add(fields, using: &random)
                 newJobs += fields.createdJobs.count
-                steps += fields.recording.steps.count + (fields.recording.wait?.names.count ?? 0) + fields.recording.names.count
+                let recording = fields.recording
+                steps +=
+                    recording.steps.count + (recording.wait?.names.count ?? 0) + recording.unhandled.count
+                    + recording.unread.count
                 names += fields.want.names.count * max(1, fields.boards.count)
             } catch {
                 try Self.checkSyntax(of: item, in: text, reader.limits)
@@ -107,7 +113,8 @@ struct ExchangeRequest {
     }
 
     private static func number(_ sequence: RequestJSON) throws -> CallerNumber {
-        let (number, acknowledged) = (sequence.number("number") ?? 1, sequence.number("acknowledged") ?? 0)
+        let number = sequence.number("number") ?? 1
+        let acknowledged = sequence.number("acknowledged") ?? 0
         guard let session = sequence.session, acknowledged < number else {
             throw Problem.invalid("\"sequence.acknowledged\" must be less than its number", key: "sequence.acknowledged")
         }

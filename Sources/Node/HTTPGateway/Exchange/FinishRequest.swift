@@ -16,7 +16,8 @@ struct FinishRequest: Sendable {
         let (body, endings) = try (try? Self.readDirectly(text, defaults)) ?? Self.read(text, defaults)
         var reader = defaults
         reader.who = body.string("who") ?? ""
-        (who, self.endings) = (reader.who, endings)
+        who = reader.who
+        self.endings = endings
         claim = try body.object("claim").map { try MultiBoardClaim(reader.fields(of: .claimNext, in: $0)) }
     }
 
@@ -74,7 +75,8 @@ struct FinishRequest: Sendable {
     /// - Parameter together: this many at the start are only sent in one exchange.
     private static func exchange(_ commands: [Command], together: Int, _ client: JobboardClient) async -> [Outcome?] {
         var outcomes = [Outcome?](repeating: nil, count: commands.count)
-        var (next, size) = (0, commands.count)
+        var next = 0
+        var size = commands.count
         while next < commands.count {
             let part = next..<min(commands.count, max(next + size, together))
             do throws(JobboardError) {
@@ -82,7 +84,8 @@ struct FinishRequest: Sendable {
                 let done = answers.prefix { $0.refusal?.reason != .exchangeFull }
                 for (index, outcome) in zip(part, done) where outcome.refusal?.code != .overloaded { outcomes[index] = outcome }
                 // The next exchange is likely to be full as early, and what it has beyond that is sent in vain.
-                (next, size) = (max(next + max(1, done.count), together), max(16, 2 * done.count))
+                next = max(next + max(1, done.count), together)
+                size = max(16, 2 * done.count)
             } catch {
                 switch (error.code, error.outcome) {
                 case (.tooLarge, .notApplied), (.invalidArgument, .notApplied):

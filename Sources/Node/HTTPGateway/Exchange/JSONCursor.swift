@@ -67,22 +67,17 @@ struct JSONCursor {
     mutating func skip() throws -> Range<Int> {
         skipSpace()
         let start = slot
-        var depth = 0
         while slot < bytes.count {
-            switch bytes[slot] {
-            case UInt8(ascii: "\""):
-                try skipString()
-                if depth == 0 { return start..<slot }
-            case UInt8(ascii: "{"), UInt8(ascii: "["):
-                (depth, slot) = (depth + 1, slot + 1)
+            let byte = bytes[slot]
+            if byte == JSONWalk.quote || JSONWalk.opens(byte) {
+                var walk = JSONWalk(bytes, at: slot)
+                guard let depth = walk.skipEnclosed() else { break }
                 deepest = max(deepest, depth)
-            case UInt8(ascii: "}"), UInt8(ascii: "]"):
-                if depth > 0 { (depth, slot) = (depth - 1, slot + 1) }
-                if depth == 0 { return start..<slot }
-            case let byte:
-                if depth == 0, byte <= 0x20 || byte == UInt8(ascii: ",") { return start..<slot }
-                slot += 1
+                slot = walk.offset
+                return start..<slot
             }
+            if byte <= 0x20 || byte == UInt8(ascii: ",") || JSONWalk.closes(byte) { return start..<slot }
+            slot += 1
         }
         throw Unusual()
     }
@@ -125,7 +120,8 @@ struct JSONCursor {
     /// Digits only. A fraction or an exponent fails at whatever is read next.
     mutating func number(_ schema: Schema) throws -> UInt64 {
         skipSpace()
-        let (start, end) = (slot, min(bytes.count, slot + 19))
+        let start = slot
+        let end = min(bytes.count, slot + 19)
         var value: UInt64 = 0
         while slot < end, bytes[slot] &- UInt8(ascii: "0") < 10 {
             value = value &* 10 &+ UInt64(bytes[slot] & 15)
@@ -157,11 +153,13 @@ struct JSONCursor {
     /// In lower case, with dashes.
     mutating func uuid() throws -> JobID {
         guard isAt("\""), bytes.count - slot >= 38, bytes[slot + 37] == UInt8(ascii: "\"") else { throw Unusual() }
-        let (start, bytes) = (slot + 1, bytes)
+        let start = slot + 1
+        let bytes = bytes
         var isValid = true
         // Without branches, which random digits would defeat.
         func digits(_ offset: Int, _ count: Int) -> UInt64 {
-            var (value, wrong): (UInt64, UInt8) = (0, 0)
+            var value: UInt64 = 0
+            var wrong: UInt8 = 0
             for index in start + offset..<start + offset + count {
                 let byte = bytes[index]
                 wrong |= (byte &- 0x30 < 10 ? 0 : 1) & (byte &- 0x61 < 6 ? 0 : 1)
@@ -202,16 +200,6 @@ struct JSONCursor {
             guard bytes[slot] == 0x20 || bytes[slot] == 0x0a || bytes[slot] == 0x0d || bytes[slot] == 0x09 else { return }
             slot += 1
         }
-    }
-
-    private mutating func skipString() throws {
-        while let quote = find("\"", in: slot + 1..<bytes.count) {
-            var first = quote
-            while bytes[first - 1] == UInt8(ascii: "\\") { first -= 1 }
-            slot = quote
-            if (quote - first).isMultiple(of: 2) { return slot += 1 }
-        }
-        throw Unusual()
     }
 
     private func find(_ mark: Unicode.Scalar, in range: Range<Int>) -> Int? {

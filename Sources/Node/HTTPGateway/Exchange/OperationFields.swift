@@ -14,15 +14,17 @@ struct OperationFields {
         var childBoard: String?
         var wait: StepWait?
         var isRace = false
-        /// The unhandled steps of a record, or the unread ones of a continue.
-        var names: [String] = []
+        var unhandled: [String] = []
+        var unread: [String] = []
         var recordsErrors = false
         var handled: [String] = []
         var hold: String?
 
         func command(for claim: ClaimCredential) -> WorkflowCommand {
             var want = StepRequest(claim, steps: steps, childBoard: childBoard, wait: wait)
-            (want.isRace, want.unhandled) = (isRace, names)
+            want.isRace = isRace
+            want.unhandled = unhandled
+            want.unread = unread
             want.recordsErrors = recordsErrors
             want.handled = handled
             want.hold = hold
@@ -108,7 +110,7 @@ struct OperationFields {
         case .record: return .workflow(recording.command(for: claim))
         case .continue:
             return .workflow(
-                .continueWith(claim, details: json ?? [], unread: recording.names, recordsErrors: recording.recordsErrors))
+                .continueWith(claim, details: json ?? [], unread: recording.unread, recordsErrors: recording.recordsErrors))
         case .signal:
             let target = key.map { SignalTarget.key($0) } ?? .job(job)
             return .workflow(.signal(board: want.board, to: target, name: want.name ?? "", value: json ?? []))

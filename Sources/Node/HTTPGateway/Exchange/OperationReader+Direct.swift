@@ -49,7 +49,10 @@ extension OperationReader {
         let seen = try cursor.object(Key.words) { cursor, index in
             let key = Key.all[index]
             // As a result, as progress or as details, null is a value.
-            if key != .result, key != .progress, key != .details, cursor.takeNull() { return nulls |= 1 << index }
+            if key != .result, key != .progress, key != .details, cursor.takeNull() {
+                nulls |= 1 << index
+                return
+            }
             if key == .action { action = try cursor.word(Self.actionWords) } else { try read(key, &cursor, into: &fields) }
         }
         let given = seen & ~nulls
@@ -93,7 +96,8 @@ extension OperationReader {
         case .handled: fields.recording.handled = try cursor.array(Schemas.newSteps) { try $0.text(Schemas.name) }
         case .hold: fields.recording.hold = try cursor.text(Schemas.reason)
         case .first: fields.recording.isRace = try cursor.flag()
-        case .unhandled, .unread: fields.recording.names = try cursor.array(Schemas.newSteps) { try $0.text(Schemas.name) }
+        case .unhandled: fields.recording.unhandled = try cursor.array(Schemas.newSteps) { try $0.text(Schemas.name) }
+        case .unread: fields.recording.unread = try cursor.array(Schemas.newSteps) { try $0.text(Schemas.name) }
         case .details: fields.json = try cursor.json(atMost: Schemas.limits.jsonBytes)
         case .suspend: fields.recording.wait = try wait(&cursor)
         case .childBoard: fields.recording.childBoard = try cursor.text(Schemas.board)
@@ -149,13 +153,16 @@ extension OperationReader {
     private func usualJob(_ cursor: inout JSONCursor) throws -> NewJob {
         var job = NewJob(id: JobID(high: 0, low: 0), name: "")
         var hasID = false
+        var endsWithID = false
         let seen = try cursor.object(Self.jobKeys) { cursor, index in
             let field = JobField.inputs[index]
+            endsWithID = false
             if !field.isRequired, cursor.takeNull() { return }
             switch (field.input, Self.jobSchemas[index]) {
             case (.uuid(let store), _):
                 store(&job, try cursor.uuid())
                 hasID = true
+                endsWithID = true
             case (.text(let store), let schema): store(&job, try cursor.text(schema))
             case (.json(let store), .json(let bytes)): store(&job, try cursor.json(atMost: bytes))
             case (.flag(let store), _): store(&job, try cursor.flag())
@@ -168,6 +175,7 @@ extension OperationReader {
         }
         guard Self.requiredJobKeys & ~seen == 0 else { throw JSONCursor.Unusual() }
         if !hasID { job.generate(.next()) }
+        if isFromLibrary, !endsWithID { job.markIDAsMadeUp() }
         addTrace(to: &job)
         return job
     }

@@ -7,9 +7,11 @@ extension OperationReader {
 
     func recording(in item: RequestJSON) throws -> OperationFields.Recording {
         var recording = OperationFields.Recording(childBoard: item.string("child_board"))
-        (recording.isRace, recording.names) = (item.flag("first") ?? false, item.strings("unhandled"))
+        recording.isRace = item.flag("first") ?? false
+        recording.unhandled = item.strings("unhandled")
         recording.recordsErrors = item.flag("strict") ?? false
         recording.handled = item.strings("handled")
+        recording.unread = item.strings("unread")
         recording.hold = item.string("hold")
         for (index, value) in (item.items("steps") ?? []).enumerated() {
             recording.steps.append(try step(RequestJSON(text: item.text, value: value)).step(at: index))
@@ -26,12 +28,16 @@ extension OperationReader {
         var fields = StepFields(name: item.string("name") ?? "")
         fields.kind = item.string("kind").flatMap { StepFields.Kind(rawValue: Spelling.word($0)) } ?? .value
         fields.value = item.jsonUnlessNull("value")
-        (fields.delay, fields.timeout) = (item.number("delay_ms"), item.number("timeout_ms"))
+        fields.delay = item.number("delay_ms")
+        fields.timeout = item.number("timeout_ms")
         fields.until = item.string("until").flatMap { RFC3339.parse($0) }
-        (fields.signal, fields.isDetached) = (item.string("signal"), item.flag("detach"))
+        fields.signal = item.string("signal")
+        fields.isDetached = item.flag("detach")
         fields.digest = item.string("digest")
         fields.duration = item.number("duration_ms")
         fields.attemptOf = item.string("attempt_of")
+        fields.answers = item.string("answers")
+        fields.refuses = item.flag("refuses")
         fields.job = try item.object("job").flatMap { try newJobs($0).first }
         return fields
     }

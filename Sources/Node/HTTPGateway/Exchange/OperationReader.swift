@@ -14,6 +14,8 @@ struct OperationReader {
     var limits = GatewayLimits()
     /// For claims.
     var stepSupport = StepSupport.checkpoint
+    /// Our libraries give each job a uuid. One that a user chose is the job's last member, since 0.6.0 would refuse a new key.
+    var isFromLibrary = false
 
     /// One operation of an exchange. Keys are named as by the action's own route, so that refusals are the same.
     func operation(_ item: RequestJSON) throws -> OperationFields {
@@ -30,7 +32,8 @@ struct OperationReader {
         }
         var fields = try fields(of: action, in: item)
         guard action == .post else { return fields }
-        let (one, many) = (item.object("job"), item.object("jobs"))
+        let one = item.object("job")
+        let many = item.object("jobs")
         guard let posted = one ?? many, let jobs = posted.value else { throw Problem.missing("job") }
         guard one == nil || many == nil else { throw Problem.invalid("job and jobs are mutually exclusive", key: "jobs") }
         // A value of the wrong kind is called by its key; alone it would be the body.
@@ -72,17 +75,25 @@ struct OperationReader {
         }
         fields.sources.isInOrder = item.flag("in_order") ?? false
         fields.job = item.string("uuid").flatMap { JobID(parsing: $0) } ?? fields.job
-        (fields.fence, fields.delayMilliseconds) = (item.number("fence"), item.number("delay_ms"))
-        (fields.text, fields.isUnstarted) = (item.string("failure") ?? item.string("reason"), item.flag("unstarted") ?? false)
+        fields.fence = item.number("fence")
+        fields.delayMilliseconds = item.number("delay_ms")
+        fields.text = item.string("failure") ?? item.string("reason")
+        fields.isUnstarted = item.flag("unstarted") ?? false
         fields.json = item.json(action == .extend ? "progress" : "result")
         fields.checkpoint = item.jsonUnlessNull("checkpoint")
         fields.isAtMostOnce = item.flag("at_most_once") ?? false
         fields.newJobs = try item.object("post").map(newJobs) ?? []
         fields.returnsJob = item.string("return").map(Spelling.word) == "job"
         if action == .record { fields.recording = try recording(in: item) }
-        if action == .continue { (fields.json, fields.recording.names) = (item.json("details"), item.strings("unread")) }
+        if action == .continue {
+            fields.json = item.json("details")
+            fields.recording.unread = item.strings("unread")
+        }
         if action == .continue { fields.recording.recordsErrors = item.flag("strict") ?? false }
-        if action == .signal { (fields.key, fields.json) = (item.string("key"), item.jsonUnlessNull("value")) }
+        if action == .signal {
+            fields.key = item.string("key")
+            fields.json = item.jsonUnlessNull("value")
+        }
         return fields
     }
 
@@ -94,6 +105,7 @@ struct OperationReader {
             var job = try NewJobJSON.read(item, of: posted.text, otherwise: id)
             // A repeated request gets another, so it must not count as the caller's.
             if job.id == id { job.generate(id) }
+            if isFromLibrary, item.members?.last?.name != "uuid" { job.markIDAsMadeUp() }
             addTrace(to: &job)
             return job
         }

@@ -4,11 +4,11 @@ import WireFormat
 
 /// Writes the outcomes of an exchange, claimed jobs and minimal answers straight to bytes. `Schemas.outcome` describes them.
 struct OutcomeWriter {
-    private(set) var bytes: [UInt8] = []
-    /// The start of the last time's text, such as `"2026-03-01T`. Nearly all times of an answer have the same.
-    private var date: (day: Int64, text: [UInt8]) = (-1, [])
+    private var json: JSONWriter
 
-    init(capacity: Int = 224) { bytes.reserveCapacity(capacity) }
+    var bytes: [UInt8] { json.bytes }
+
+    init(capacity: Int = 224) { json = JSONWriter(keepsLineBreaks: true, capacity: capacity) }
 
     /// With room for these outcomes, since growing copies all that was written.
     init(for outcomes: [Outcome]) {
@@ -47,28 +47,30 @@ struct OutcomeWriter {
 
     mutating func write(_ problem: Problem) {
         add(#"{"error":"#)
-        bytes += Self.general { $0.write(problem) }
+        json.write(problem)
         add("}")
     }
 
     /// What the caller lacks of a job that it has posted.
     mutating func write(posted job: Job, duplicate: Bool, sent: NewJob) {
-        guard !duplicate else { return bytes += Self.general { $0.write(job, duplicate: true) } }
+        guard !duplicate else { return writeByTable(job, duplicate: true) }
         guard !sent.isTakenVerbatim || job.isGone else { return write(new: job.id, job.position, job.createdOn) }
         var bare = job
         bare.details = []
-        var text = Self.general { $0.write(bare) }
+        var whole = JSONWriter(keepsLineBreaks: true, capacity: 992)
+        whole.write(bare)
+        var text = whole.bytes
         // Quotes in the texts before it are escaped, so the first match is the key.
         let key = Array(#","details":null"#.utf8)
         if let start = text.indices.first(where: { text[$0] == key[0] && text[$0...].starts(with: key) }) {
             text.removeSubrange(start..<start + key.count)
         }
-        bytes += text
+        add("", json: text)
     }
 
     mutating func write(_ job: Job, warnings: [String]) {
         write(job)
-        bytes.removeLast()
+        json.reopenObject()
         list(#","warnings":["#, count: warnings.count) { $0.add("", warnings[$1]) }
     }
 
@@ -87,9 +89,7 @@ struct OutcomeWriter {
 
     /// The same bytes as `JobField.all` gives, without a call for each field. Jobs with rare fields go by that table.
     mutating func write(_ job: Job) {
-        guard !job.isGone, !job.isPartial, job.rare.map(Self.isUsual) ?? true else {
-            return bytes += Self.general { $0.write(job) }
-        }
+        guard !job.isGone, !job.isPartial, job.rare.map(Self.isUsual) ?? true else { return writeByTable(job) }
         add(#"{"uuid":"#, job.id)
         add(#","board":"#, job.board)
         add(#","name":"#, job.name)
@@ -142,91 +142,38 @@ struct OutcomeWriter {
         add("}")
     }
 
-    private static func general(_ write: (inout JSONWriter) -> Void) -> [UInt8] {
-        var writer = JSONWriter(keepsLineBreaks: true, capacity: 992)
-        write(&writer)
-        return writer.bytes
+    private mutating func writeByTable(_ job: Job, duplicate: Bool = false) {
+        // Without a comma.
+        add("")
+        json.write(job, duplicate: duplicate)
     }
 
     // MARK: Values, each after a fixed text
 
-    @inline(__always)
-    private mutating func add(_ text: StaticString) { text.withUTF8Buffer { bytes.append(contentsOf: $0) } }
+    private mutating func add(_ text: StaticString) { json.verbatim(text) }
 
-    private mutating func add(_ label: StaticString, json: [UInt8]) {
+    private mutating func add(_ label: StaticString, json text: [UInt8]) {
         add(label)
-        if json.isEmpty { add("null") } else { bytes += json }
+        json.raw(text)
     }
 
     private mutating func add(_ label: StaticString, _ text: String?) {
         add(label)
-        guard let text else { return add("null") }
-        var copy = text
-        copy.withUTF8 { utf8 in
-            guard utf8.allSatisfy({ $0 >= 0x20 && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }) else {
-                return bytes += Self.general { $0.string(text) }
-            }
-            bytes.append(UInt8(ascii: "\""))
-            bytes.append(contentsOf: utf8)
-            bytes.append(UInt8(ascii: "\""))
-        }
+        if let text { json.string(text) } else { json.null() }
     }
 
     private mutating func add(_ label: StaticString, _ number: UInt64?) {
         add(label)
-        guard var rest = number else { return add("null") }
-        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 20) { text in
-            var start = 20
-            repeat {
-                start -= 1
-                text[start] = UInt8(ascii: "0") + UInt8(rest % 10)
-                rest /= 10
-            } while rest > 0
-            bytes.append(contentsOf: UnsafeBufferPointer(rebasing: text[start..<20]))
-        }
+        if let number { json.number(number) } else { json.null() }
     }
 
     private mutating func add(_ label: StaticString, _ id: JobID) {
         add(label)
-        fill(#""00000000-0000-0000-0000-000000000000""#) { text in
-            let hex: StaticString = "0123456789abcdef"
-            func put(_ value: UInt64, _ range: Range<Int>) {
-                var rest = value
-                for offset in range.reversed() { (text[offset], rest) = (hex.utf8Start[Int(rest & 15)], rest &>> 4) }
-            }
-            put(id.high >> 32, 1..<9)
-            put(id.high >> 16, 10..<14)
-            put(id.high, 15..<19)
-            put(id.low >> 48, 20..<24)
-            put(id.low, 25..<37)
-        }
+        json.uuid(id)
     }
 
     private mutating func add(_ label: StaticString, _ time: JobTimestamp?) {
         add(label)
-        guard let time else { return add("null") }
-        guard time.milliseconds >= 0, time <= BoardLimits.lastMoment else { return bytes += Self.general { $0.write(time) } }
-        let (day, ofDay) = time.milliseconds.quotientAndRemainder(dividingBy: 86_400_000)
-        if day != date.day { date = (day, Array(Self.general { $0.write(time) }.prefix(12))) }
-        bytes += date.text
-        fill(#"00:00:00.000Z""#) { text in
-            func put(_ value: Int64, _ offset: Int) {
-                text[offset] += UInt8(value / 10)
-                text[offset + 1] += UInt8(value % 10)
-            }
-            put(ofDay / 3_600_000, 0)
-            put(ofDay / 60_000 % 60, 3)
-            put(ofDay / 1000 % 60, 6)
-            put(ofDay % 1000 / 10, 9)
-            text[11] += UInt8(ofDay % 10)
-        }
-    }
-
-    /// Adds a pattern, and lets `digits` change it.
-    @inline(__always)
-    private mutating func fill(_ pattern: StaticString, _ digits: (UnsafeMutableBufferPointer<UInt8>) -> Void) {
-        let start = bytes.count
-        add(pattern)
-        bytes.withUnsafeMutableBufferPointer { digits(UnsafeMutableBufferPointer(rebasing: $0[start...])) }
+        if let time { json.time(time) } else { json.null() }
     }
 }

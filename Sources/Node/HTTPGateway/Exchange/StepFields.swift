@@ -19,12 +19,16 @@ struct StepFields {
     var digest: String?
     var duration: UInt64?
     var attemptOf: String?
+    var answers: String?
+    var refuses: Bool?
 
     /// `index`: its place in the request, for refusals.
     func step(at index: Int) throws(Problem) -> NewStep {
         var step = try stepWithoutDigest(at: index)
         step.digest = digest.flatMap { UInt64($0, radix: 16) } ?? 0
         step.runMilliseconds = UInt32(clamping: duration ?? 0)
+        step.answer = answers.map { StepAnswer(to: $0, refuses: refuses ?? false) }
+        if refuses != nil, answers == nil { throw .missing("steps[\(index)].answers") }
         return step
     }
 
@@ -64,6 +68,7 @@ struct StepFields {
         if digest != nil, ![.sleep, .signal, .child].contains(kind) { return "digest" }
         if duration != nil, [.sleep, .signal, .child].contains(kind) { return "duration_ms" }
         if attemptOf != nil, kind != .attempt { return "attempt_of" }
+        if answers != nil, kind != .value { return "answers" }
         if job != nil, kind != .child { return "job" }
         return isDetached != nil && kind != .child ? "detach" : nil
     }

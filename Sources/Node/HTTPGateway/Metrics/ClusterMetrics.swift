@@ -132,18 +132,18 @@ package enum ClusterMetrics {
         .archive("lost_positions", "Event positions that no member has.") { $0.lost },
         .archive("unacknowledged_positions", "Lost positions that no operator has acknowledged.") { $0.unacknowledged },
         .archive("under_replicated_positions", "Event positions that fewer than a majority of the voters have.") {
-            $0.details?.underReplicated ?? 0
+            $0.diagnostics?.underReplicated ?? 0
         },
         .archive("short_of_space", "1 while the node has no room to spare for the archive, 2 while no reachable node has.") {
             $0.isClusterShort ? 2 : $0.isShort ? 1 : 0
         },
         .archive("backlogged", "1 while the node's disk is behind with the archive, or fails to store it.") {
-            $0.details?.isBacklogged == true ? 1 : 0
+            $0.diagnostics?.isBacklogged == true ? 1 : 0
         },
         .archive("holds_back_writes", "1 while posts and consumes are refused because too few nodes can store the archive.") {
-            $0.details?.holdsBackWrites == true ? 1 : 0
+            $0.diagnostics?.refusesWrites == true ? 1 : 0
         },
-        .archive("max_age_seconds", "The node's journal_days; 0 if unknown.") { ($0.details?.maxAge ?? 0) / 1000 },
+        .archive("max_age_seconds", "The node's journal_days; 0 if unknown.") { ($0.diagnostics?.maxAge ?? 0) / 1000 },
         .counter("log_scrubbed_bytes_total", "Bytes of the log that the scrubber has read to find corrupt blocks.") {
             $0.repair.scrubbedBytes
         },

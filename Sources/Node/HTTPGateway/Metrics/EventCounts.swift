@@ -30,7 +30,7 @@ struct EventCounts: Sendable {
         }
     }
 
-    /// Of all boards.
+    /// The number of such events on all boards.
     func total(_ kind: JobEvent.Kind) -> UInt64 { counts.values.reduce(0) { $0 + $1[Int(kind.rawValue)] } }
 
     /// In the order of the boards' names. TRASHED is there from zero on: Prometheus sees no increase in the first value of a

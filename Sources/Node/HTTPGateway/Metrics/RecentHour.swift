@@ -42,7 +42,7 @@ final class RecentHour: Sendable {
 
     var schedules: ScheduleMetrics { state.withLockedValue { $0.schedules } }
 
-    /// Of the last seconds, in milliseconds; nil while nothing is committed.
+    /// The 99th percentile of commit times in the last seconds, in milliseconds; nil while nothing is committed.
     var commitP99: Double? { state.withLockedValue { $0.commitP99 } }
 
     /// The samples after a time, in milliseconds since 1970.
@@ -57,7 +57,8 @@ final class RecentHour: Sendable {
         var schedulesDue = ContinuousClock.now
         while !Task.isCancelled {
             try? await Task.sleep(for: Self.pause)
-            let (counts, now) = (services.tail.counts, ContinuousClock.now)
+            let counts = services.tail.counts
+            let now = ContinuousClock.now
             let seconds = (now - before.at) / .seconds(1)
             let rates = Self.events.map { event -> Double? in
                 event.kinds.reduce(0) { $0 + Double(counts.total($1) - before.counts.total($1)) } / seconds

@@ -14,14 +14,17 @@ struct ScheduleMetrics: Sendable {
 
     /// Nil if the node did not answer.
     static func read(_ boards: [BoardsPage.Board], _ client: BoardClient) async -> ScheduleMetrics? {
-        var (sample, count, bytes) = (ScheduleMetrics(), 0, 0)
+        var sample = ScheduleMetrics()
+        var count = 0
+        var bytes = 0
         for board in boards.filter({ $0.flow.schedules > 0 }).prefix(BoardMetrics.most) {
             let flow = client.near.flowControl(board: board.name, consistency: .stale)
             var next: String? = ""
             while let cursor = next, count < most, bytes < maxBytes {
                 guard let page = try? await flow.schedules(limit: most - count, cursor: cursor) else { return nil }
                 for status in page.schedules {
-                    (count, bytes) = (count + 1, bytes + status.schedule.cost)
+                    count = count + 1
+                    bytes = bytes + status.schedule.cost
                     if !status.isPaused { sample.rows.append((board: board.name, status: status)) }
                 }
                 next = page.cursor

@@ -3,7 +3,8 @@ import WireFormat
 extension Services {
     /// The use of the gateway's budgets, under their names in the table of budgets.
     var budgets: [BudgetReading] {
-        let (counts, limits) = (shared.meters.reading, shared.settings.limits)
+        let counts = shared.meters.reading
+        let limits = shared.settings.limits
         let staying = counts.connections - counts.surplus
         return [
             BudgetReading("http_connections", staying, of: limits.connections, refused: counts.refusedConnections),

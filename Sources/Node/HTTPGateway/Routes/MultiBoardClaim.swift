@@ -22,7 +22,9 @@ struct MultiBoardClaim: Sendable {
 
     init(_ fields: OperationFields) throws(Problem) {
         _ = try fields.command()
-        (want, boards, isInOrder) = (fields.want, fields.boards, fields.sources.isInOrder)
+        want = fields.want
+        boards = fields.boards
+        isInOrder = fields.sources.isInOrder
     }
 
     private var count: Int { Int(want.count) }
@@ -33,7 +35,8 @@ struct MultiBoardClaim: Sendable {
     func commands(using random: inout SplitMix64) -> [Command] {
         order(using: &random).enumerated().map { index, board in
             var want = want
-            (want.board, want.fillsUp) = (board, index > 0)
+            want.board = board
+            want.fillsUp = index > 0
             return .claimNext(want)
         }
     }
@@ -65,7 +68,8 @@ struct MultiBoardClaim: Sendable {
     /// Boards with a higher weight come first more often.
     private func order(using random: inout SplitMix64) -> [String] {
         guard !isInOrder else { return boardNames }
-        var (rest, order) = (boards, [String]())
+        var rest = boards
+        var order = [String]()
         while !rest.isEmpty {
             var ticket = random.next() % rest.reduce(UInt64(0)) { $0 + ($1.weight ?? 1) }
             let drawn = rest.firstIndex { board in
@@ -149,7 +153,8 @@ struct MultiBoardClaim: Sendable {
 
     private func next(_ board: String, _ count: Int, _ client: BoardClient, wait: Duration) async throws -> [Job] {
         var want = want
-        (want.board, want.count) = (board, UInt32(count))
+        want.board = board
+        want.count = UInt32(count)
         return try await client.claimNext(want, wait: wait)
     }
 }

@@ -53,7 +53,7 @@ struct RequestJSON: Sendable {
 
 extension RequestJSON {
     /// What clients may fill with JSON of their own.
-    private static let opaque: Set<String> = ["details", "result", "progress", "value"]
+    private static let opaque: Set<String> = ["details", "result", "progress", "value", "counts"]
 
     /// Builds the tree of a text. Its fields are not checked yet.
     init(_ text: [UInt8], deepest: Int? = nil, limits: GatewayLimits) throws(Problem) {

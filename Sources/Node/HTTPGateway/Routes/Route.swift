@@ -57,9 +57,14 @@ final class Route: Sendable {
         self.operation = operation
         self.access = access
         self.summary = summary
-        (self.query, input, self.answers, self.refusals) = (query, (body, readsBody), answers, refusals)
+        self.query = query
+        input = (body, readsBody)
+        self.answers = answers
+        self.refusals = refusals
         self.headers = method == .POST && noKeyBecause == nil ? headers + [RouteTable.idempotencyKey] : headers
-        (self.waits, self.noKeyBecause, self.handler) = (waits, noKeyBecause, handler)
+        self.waits = waits
+        self.noKeyBecause = noKeyBecause
+        self.handler = handler
         pathParameters = PathPattern(path).parameterNames.map { ($0, Schemas.pathParameter($0)) }
         mediaTypes = answers.flatMap { $0.content.map(\.key) }
         precondition(self.headers.allSatisfy { $0.field != nil }, "RequestHead must know the header fields of \(operation)")
@@ -112,7 +117,7 @@ struct Parameter: Sendable {
     let isList: Bool
     /// For a header field.
     let field: RequestHead.Field?
-    /// Of a list. It must have room for all kinds of events.
+    /// The most values in a list. It must have room for all kinds of events.
     static let maxValues = 32
 
     init(_ name: String, _ schema: Schema, _ note: String? = nil, isList: Bool = false) {

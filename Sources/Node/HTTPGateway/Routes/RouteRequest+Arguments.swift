@@ -23,15 +23,20 @@ extension RouteRequest {
         return text
     }
 
+    /// How the User-Agent of each of our libraries starts.
+    private static let libraries = ["jobboard-python", "jobboard-typescript", "jobboard-go/"]
+
     func reader(_ services: Services) -> OperationReader {
         OperationReader(
-            traceparent: traceparent, limits: services.shared.settings.limits, stepSupport: services.client.leading.stepSupport)
+            traceparent: traceparent, limits: services.shared.settings.limits, stepSupport: services.client.leading.stepSupport,
+            isFromLibrary: Self.libraries.contains { head[.userAgent]?.utf8.starts(with: $0.utf8) == true })
     }
 
     /// The request of a single route that ends a claim.
     func ending(_ action: OperationFields.Action, _ services: Services) throws -> ClaimEnding {
         var fields = try reader(services).fields(of: action, in: body)
-        (fields.want.board, fields.job) = (board, job)
+        fields.want.board = board
+        fields.job = job
         return try ClaimEnding(fields)
     }
 
@@ -47,7 +52,8 @@ extension RouteRequest {
 
     /// What a pause is about; nil if the request does not say.
     func flow() throws(Problem) -> BoardFlow? {
-        let (posts, claims) = (body.flag("in"), body.flag("out"))
+        let posts = body.flag("in")
+        let claims = body.flag("out")
         guard posts != nil || claims != nil else { return nil }
         var flow: BoardFlow = []
         if posts == true { flow.insert(.posts) }
@@ -86,7 +92,8 @@ extension RouteRequest {
         if let refusal = want.refusal { throw .invalid(refusal.message, key: "with_dependants") }
         want.maxJobs = body.number("limit")
         want.perSecond = body.number("rate").map { UInt32(clamping: $0) }
-        (want.worker, want.reason) = (body.string("who"), body.string("reason"))
+        want.worker = body.string("who")
+        want.reason = body.string("reason")
         return want
     }
 

@@ -13,8 +13,12 @@ final class RouteRequest: Sendable {
     let body: RequestJSON
 
     init(_ head: RequestHead, mediaType: String, connection: Connection, path: Arguments, query: Arguments, body: RequestJSON) {
-        (self.head, self.mediaType, self.connection) = (head, mediaType, connection)
-        (self.path, self.query, self.body) = (path, query, body)
+        self.head = head
+        self.mediaType = mediaType
+        self.connection = connection
+        self.path = path
+        self.query = query
+        self.body = body
     }
 
     /// A parameter in the path; the router has seen to it that it is there.

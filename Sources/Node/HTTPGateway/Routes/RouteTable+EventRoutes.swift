@@ -51,12 +51,8 @@ extension RouteTable {
         }
         let beginsWithOldest = seen == nil && request.text("from") == "0"
         let reader = EventReader(after: start, beginsWithOldest: beginsWithOldest, filter, services)
-        switch request.mediaType {
-        case "text/event-stream":
-            return try await stream(.serverSent, filter, reader, services, "text/event-stream; charset=utf-8")
-        case "application/x-ndjson": return try await stream(.lines, filter, reader, services, "application/x-ndjson")
-        default: return try await page(request, filter, reader)
-        }
+        guard let form = StreamText.Form(mediaType: request.mediaType) else { return try await page(request, filter, reader) }
+        return try await stream(form, filter, reader, services)
     }
 
     /// The position before the first event wanted. A number is that event's own position, a cursor continues after an event.
@@ -66,17 +62,15 @@ extension RouteTable {
 
     /// Reads the first events before the answer begins, since only then it can still say that they are no longer kept.
     private static func stream(
-        _ form: EventText.Form, _ filter: EventFilter, _ reader: EventReader, _ services: Services, _ type: String
+        _ form: StreamText.Form, _ filter: EventFilter, _ reader: EventReader, _ services: Services
     ) async throws -> RouteResponse {
         var reader = reader
         let first = try await reader.next(limit: 256, limitBehind: 1, wait: .zero)
         let position = reader.position
-        return RouteResponse(
-            mediaType: type, headers: [("X-Accel-Buffering", "no")],
-            body: .stream { writer in
-                let reader = EventReader(after: position, filter, services)
-                return try await EventStream(form: form, filter: filter).write(to: writer, from: reader, beginningWith: first)
-            })
+        return form.response { writer in
+            let reader = EventReader(after: position, filter, services)
+            return try await EventStream(form: form, filter: filter).write(to: writer, from: reader, beginningWith: first)
+        }
     }
 
     /// Events that one page looks at. It may be short or empty, and the next one goes on.
@@ -92,7 +86,8 @@ extension RouteTable {
         var bytes = 0
         while found.count < limit, reader.examined < maxExamined, bytes < EventTail.sliceBytes {
             let rest = found.isEmpty ? max(.zero, end - .now) : .zero
-            let (before, missing) = (reader.examined, limit - found.count)
+            let before = reader.examined
+            let missing = limit - found.count
             let events = try await reader.next(limit: missing, limitBehind: missing, wait: rest)
             for event in events where filter.takes(event) {
                 found.append(event)

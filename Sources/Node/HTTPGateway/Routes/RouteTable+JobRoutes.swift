@@ -10,6 +10,12 @@ extension RouteTable {
     private static let posting = [
         "not_found", "duplicate", "paused", "too_large", "quota_exceeded", "unsupported", "read_only", "unavailable",
     ]
+    private static let listFilter: Parameter = Parameter(
+        "filter", Schemas.filter, "Conditions that must all hold, such as \"name^=re failures>=3\".")
+    private static let listCursor: Parameter = Parameter(
+        "cursor", .text(bytes: 1...255), "The cursor of the previous page; use the same filter.")
+    private static let listPage: Route.Answer = .json(
+        "A page. With the header Prefer: return=minimal, its jobs lack details and results.", Answers.jobsPage)
 
     static let jobs: [Route] = [
         Route(
@@ -23,7 +29,7 @@ extension RouteTable {
             method: .GET, path: "/v1/boards/{board}/jobs", operation: "listJobs", access: .node,
             summary: "Lists jobs by priority and then posting order, a page at a time.",
             query: [
-                Parameter("filter", Schemas.filter, "Conditions that must all hold, such as \"name^=re failures>=3\"."),
+                listFilter,
                 Parameter("state", Schemas.state, "Default: UNCLAIMED and CLAIMED.", isList: true),
                 Parameter("owner", Schemas.name), Parameter("name", Schemas.name), Parameter("tag", Schemas.tag),
                 Parameter("key", Schemas.name), Parameter("priority", Schemas.priority, isList: true),
@@ -36,9 +42,12 @@ extension RouteTable {
                     "stored", .bool,
                     "Lists the complete jobs in the archive, with their details and results, the most recently consumed first."),
                 Parameter("older_than_ms", Schemas.anyNumber, "Only jobs that were posted at least this long ago."),
-                pageSize,
-                Parameter("cursor", .text(bytes: 1...255), "The cursor of the previous page; use the same filter."),
-            ] + reading, answers: [.json("A page.", Answers.jobsPage)], refusals: ["unsupported", "unavailable"],
+                pageSize, listCursor,
+            ] + reading, answers: [listPage], refusals: ["unsupported", "unavailable"], handler: list),
+        Route(
+            method: .GET, path: "/v1/jobs", operation: "listStoredJobs", access: .node,
+            summary: "Lists the archive's jobs of all boards, including removed ones, the most recently consumed first.",
+            query: [listFilter, pageSize, listCursor] + reading, answers: [listPage], refusals: ["unsupported", "unavailable"],
             handler: list),
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}", operation: "getJob", access: .node, summary: "Shows a job.",
@@ -156,12 +165,14 @@ extension RouteTable {
             .priority(JobPriorities(words: request.query.all("priority"))),
             request.number("older_than_ms").map { .age(atLeastMilliseconds: $0) },
         ])
-        if let board = filter.board, board != request.board {
-            throw Problem.invalid("the filter's board \(board) differs from \(request.board) in the URL", key: "filter")
+        let named: String? = request.path["board"]
+        if let named, let board = filter.board, board != named {
+            throw Problem.invalid("the filter's board \(board) differs from \(named) in the URL", key: "filter")
         }
-        var query = JobsQuery(board: request.board, filter: filter, limit: Int(request.pageLimit))
+        var query = JobsQuery(board: named ?? JobsQuery.allBoards, filter: filter, limit: Int(request.pageLimit))
         query.isNewestFirst = request.text("order") == "newest"
-        query.isStored = request.flag("stored") == true
+        query.isStored = named == nil || request.flag("stored") == true
+        query.isBrief = request.prefersMinimal
         if query.isStored, let refusal = filter.refusalForStoredJobs { throw Problem.invalid(refusal.message, key: "state") }
         query.shortID = request.text("uuid_prefix").flatMap(JobID.shortForm)
         query.cursor = request.text("cursor").map { JobsQuery.Cursor(text: $0) }

@@ -73,7 +73,8 @@ extension RouteTable {
     ]
 
     private static func open(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
-        let (who, ttl) = (request.who, request.body.milliseconds("ttl_ms") ?? .seconds(30))
+        let who = request.who
+        let ttl = request.body.milliseconds("ttl_ms") ?? .seconds(30)
         let asked = ContinuousClock.now
         let session = try await services.client.leading.openSession(worker: who, ttl: ttl)
         var response = RouteResponse.json(
@@ -96,7 +97,8 @@ extension RouteTable {
         } catch {
             guard error.code == .overloaded else { throw error }
             // The log has one code for this limit and for the cluster's, which may pass.
-            let (own, most) = (try await client.sendHeartbeat(of: token).session, Schemas.limits.sessionEntities)
+            let own = try await client.sendHeartbeat(of: token).session
+            let most = Schemas.limits.sessionEntities
             let page = try await services.client.own.entities(board: nil, after: own - 1, limit: 1, consistency: .linearizable)
             guard page.entities.count >= most else { throw error }
             throw Problem.tooLarge("a session can register at most \(most) entities", limit: most)

@@ -4,8 +4,8 @@ import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
-    private static let signalling = [
-        "not_found", "unclaimable", "too_large", "quota_exceeded", "unsupported", "read_only", "unavailable",
+    static let signalling = [
+        "not_found", "unclaimable", "duplicate", "too_large", "quota_exceeded", "unsupported", "read_only", "unavailable",
     ]
     private static let withoutSteps = "The job without its steps."
 
@@ -25,7 +25,8 @@ extension RouteTable {
             answers: [.json(withoutSteps + orMinimal, Schemas.job)],
             refusals: holding + ["unclaimable", "too_large", "unsupported", "read_only"]
         ) { request, services in
-            let (details, unread) = (request.body.json("details") ?? [], request.body.strings("unread"))
+            let details = request.body.json("details") ?? []
+            let unread = request.body.strings("unread")
             let recordsErrors = request.body.flag("strict") ?? false
             let command = WorkflowCommand.continueWith(
                 request.claim, details: details, unread: unread, recordsErrors: recordsErrors)
@@ -61,7 +62,9 @@ extension RouteTable {
             ],
             answers: [.json("A page.", Answers.stepsPage)], refusals: ["not_found", "unsupported", "unavailable"]
         ) { request, services in
-            let (client, limit, offset) = (services.client.leading, Int(request.pageLimit), request.number("cursor"))
+            let client = services.client.leading
+            let limit = Int(request.pageLimit)
+            let offset = request.number("cursor")
             let page: StepsPage
             if let order = request.number("settled_after") {
                 guard offset == nil else {
@@ -79,7 +82,8 @@ extension RouteTable {
             answers: [.json("The job.", Schemas.job)],
             refusals: ["not_found", "not_trashed", "duplicate", "unclaimable", "unsupported", "unavailable"]
         ) { request, services in
-            let (client, reset) = (services.client.leading, try stepReset(request.body))
+            let client = services.client.leading
+            let reset = try stepReset(request.body)
             let warnings = await client.warnings(beforeRestoring: request.job, reset, board: request.board)
             let revives = request.body.flag("with_dependants") ?? false
             return .job(try await client.restore(request.job, reset, withDependants: revives, board: request.board), warnings)
@@ -89,8 +93,10 @@ extension RouteTable {
     private static func signal(_ target: SignalTarget, _ request: RouteRequest, _ services: Services) async throws
         -> RouteResponse
     {
-        let (name, value) = (request.body.string("name") ?? "", request.body.jsonUnlessNull("value") ?? [])
-        return request.response(try await services.client.leading.signal(target, name, json: value, board: request.board))
+        let client = services.client.leading
+        let want = request.signal(to: .existing(target))
+        guard want.request == nil else { return request.response(try await client.send(want).job) }
+        return request.response(try await client.signal(target, want.name, json: want.value, board: want.board))
     }
 
     private static func stepReset(_ body: RequestJSON) throws(Problem) -> StepReset {

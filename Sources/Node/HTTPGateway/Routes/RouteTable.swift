@@ -16,7 +16,7 @@ enum RouteTable {
             "min_position", Schemas.cursor, "Waits until this node has applied that position, or the event with that cursor."),
     ]
 
-    private static let ofJobs: [Route] = jobs + trash + related + workflows + histories + explanations
+    private static let ofJobs: [Route] = jobs + trash + related + workflows + conversations + histories + explanations
     private static let ofWorkers: [Route] = claims + exchanges + sessions
     private static let ofBoards = boards + groups + schedules
 

@@ -24,6 +24,8 @@ extension Schemas {
             .optional("digest", stepDigest, "Stored with a sleep, a wait or a call, for later runs to recognise it by."),
             .optional("attempt_of", name, "The step whose attempt has failed."),
             .optional("duration_ms", delay, "How long the step's function ran."),
+            .optional("answers", requestID, "The request that this value answers. It can then have at most 64 KiB."),
+            .optional("refuses", .bool, "With answers: the value is the reason for a refusal."),
         ]))
     private static let suspend = Schema.object([
         .optional("all", .array(name, count: awaitedSteps), "Until all of these steps are settled."),
@@ -39,6 +41,9 @@ extension Schemas {
         .optional("strict", .bool, "The run records its steps' errors. Attempts, durations, handled and hold need this."),
         .optional("handled", stepNames, "The steps whose errors the handler had got before it began another step."),
         .optional("hold", reason, "Instead of suspend: ends the claim without a failure, and holds the job for this reason."),
+        .optional(
+            "unread", stepNames,
+            "Alone, before a consume: waits whose signals the run has not used. Those go back to the inbox, and all waits end."),
     ]
     private static let stepNames = Schema.array(name, count: newSteps)
 
@@ -61,8 +66,27 @@ extension Schemas {
         .required("name", name, "The signal's name."),
         .optional("value", .json(bytes: limits.signalBytes), "What the job's wait for the signal returns."),
     ]
-    static let signal = Schema.object(signalling)
-    static let signalByKey = Schema.object([.required("key", name, "The key that the job holds.")] + signalling)
+    static let requestID = Schema.text(bytes: 1...limits.requestBytes)
+    private static let asking: [Schema.Field] =
+        signalling + [.optional("request", requestID, "Asks for an answer, which is kept under this id. A repeat has no effect.")]
+    static let signal = Schema.object(asking)
+    static let signalByKey = Schema.object([.required("key", name, "The key that the job holds.")] + asking)
+    static let postWithSignal = Schema.object([.required("job", newJob, "Posted unless a job holds its key.")] + asking)
+
+    private static let emitted = Schema.object([
+        .required("topic", name, "$log is the job's log, and $void voids what the step has emitted. No other can begin with $."),
+        .optional("value", .json(bytes: limits.outputValueBytes)),
+        .optional("step", name, "The innermost step that is running."),
+    ])
+    static let emit = Schema.object(
+        credential + [
+            .required("first", anyNumber, "How many values this claim has emitted before these, so that a repeat adds nothing."),
+            .optional("values", .array(emitted, count: 0...limits.emitValues), "At most 256 KiB."),
+            .optional(
+                "counts", .json(bytes: limits.outputCountsBytes),
+                "How much the run has emitted outside steps. The job's next step gets a mark with this value, for later runs."),
+            .optional("final", .bool, "What the run has emitted outside steps stays valid if the job is claimed again."),
+        ])
 
     static let restoreSteps = Schema.object([
         .optional("keep_steps", .bool, "Keeps all steps, even if the job's on_trash has fired."),

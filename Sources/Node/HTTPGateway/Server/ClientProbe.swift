@@ -17,17 +17,21 @@ final class ClientProbe: @unchecked Sendable {
     private let channel: any Channel
     private let send: (ByteBuffer) -> Void
     private let ended: (_ hasLeft: Bool) -> Void
-    private var (sent, wanted) = (0, 0)
+    private var sent = 0
+    private var wanted = 0
     private var timer: Scheduled<Void>?
     private(set) var isRunning = false
 
     init(_ channel: any Channel, send: @escaping (ByteBuffer) -> Void, ended: @escaping (_ hasLeft: Bool) -> Void) {
-        (self.channel, self.send, self.ended) = (channel, send, ended)
+        self.channel = channel
+        self.send = send
+        self.ended = ended
     }
 
     func beginRound() {
         guard !isRunning else { return }
-        (isRunning, wanted) = (true, min(sent + Self.bytesPerRound, Self.start.count))
+        isRunning = true
+        wanted = min(sent + Self.bytesPerRound, Self.start.count)
         sendNext()
     }
 
@@ -55,7 +59,8 @@ final class ClientProbe: @unchecked Sendable {
     }
 
     private func end(hasLeft: Bool) {
-        (isRunning, timer) = (false, nil)
+        isRunning = false
+        timer = nil
         ended(hasLeft)
     }
 }

@@ -16,7 +16,8 @@ final class Connection: Sendable {
     let executor: EventLoopTaskExecutor?
 
     init(_ unsent: UnsentAnswers, executor: EventLoopTaskExecutor? = nil) {
-        (self.unsent, self.executor) = (unsent, executor)
+        self.unsent = unsent
+        self.executor = executor
     }
 
     /// Counts bytes of an answer that wait for the client; negative when they no longer do.

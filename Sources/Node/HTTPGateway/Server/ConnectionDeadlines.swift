@@ -30,6 +30,7 @@ struct ConnectionDeadlines {
 
     mutating func set(_ timer: Scheduled<Void>?) {
         self.timer?.cancel()
-        (self.timer, timerAt) = (timer, timer == nil ? .distantFuture : earliest)
+        self.timer = timer
+        timerAt = timer == nil ? .distantFuture : earliest
     }
 }

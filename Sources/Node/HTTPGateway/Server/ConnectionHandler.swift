@@ -65,7 +65,8 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        let (channel, services) = (context.channel, loop.services)
+        let channel = context.channel
+        let services = loop.services
         connection.address = channel.remoteAddress?.ipAddress ?? ""
         deadlines.idle = .now() + loop.times.idle
         if !services.meters.connected(from: connection.address, limit: services.settings.limits.connections) {
@@ -83,7 +84,8 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     func channelInactive(context: ChannelHandlerContext) { clientLeft() }
 
     func handlerRemoved(context: ChannelHandlerContext) {
-        (self.context, parts) = (nil, [])
+        self.context = nil
+        parts = []
         deadlines.set(nil)
         loop.services.meters.disconnected(from: connection.address, wasSurplus: connection.isSurplus)
         loop.services.unsent.closed(connection)
@@ -145,7 +147,8 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         let part = parts.popFirst()
         if wantsRead, parts.isEmpty {
             // A burst of requests must not leave its memory behind.
-            (wantsRead, parts) = (false, [])
+            wantsRead = false
+            parts = []
             context?.read()
         }
         return part
@@ -167,7 +170,10 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         // The bytes of a handshake begin no request, so the connection is idle.
-        if event is Secured { (connection.isEncrypted, deadlines.arrival) = (true, .distantFuture) }
+        if event is Secured {
+            connection.isEncrypted = true
+            deadlines.arrival = .distantFuture
+        }
         guard case ChannelEvent.inputClosed? = event as? ChannelEvent, client == .sending else { return }
         client = .halfClosed
         checkWait()
@@ -223,7 +229,8 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         task = Task(executorPreference: loop.executor) { @concurrent [self] in
             let isWhole = await loop.responder.respond(to: head, self)
             loop.eventLoop.preconditionInEventLoop()
-            (task, halfCloseEndsWait) = (nil, nil)
+            task = nil
+            halfCloseEndsWait = nil
             unanswered -= 1
             guard context != nil else { return loop.remove(self) }
             // What a surplus connection may still send is not waited for.
@@ -282,7 +289,8 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     func send(_ buffer: ByteBuffer) {
         loop.eventLoop.preconditionInEventLoop()
         guard let context else { return }
-        let (bytes, written) = (buffer.readableBytes, context.eventLoop.makePromise(of: Void.self))
+        let bytes = buffer.readableBytes
+        let written = context.eventLoop.makePromise(of: Void.self)
         unsent.bytes += bytes
         if bytes > 16 << 10 { countUnsent() }
         written.futureResult.whenComplete { [self] _ in
@@ -334,7 +342,9 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         // The next request may have to wait until this one is answered.
         if deadlines.arrival <= now, unanswered > 0 { deadlines.arrival = now + loop.times.request }
         if deadlines.arrival <= now, unanswered == 0, phase == .serving {
-            (phase, deadlines.arrival, deadlines.life) = (.lingering, .distantFuture, min(deadlines.life, now + .seconds(1)))
+            phase = .lingering
+            deadlines.arrival = .distantFuture
+            deadlines.life = min(deadlines.life, now + .seconds(1))
             if task == nil { send(Responder.refusal(.tooSlow)) }
             proceed()
         }

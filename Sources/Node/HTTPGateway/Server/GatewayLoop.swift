@@ -14,14 +14,17 @@ final class GatewayLoop: @unchecked Sendable {
     let times: (request: TimeAmount, read: TimeAmount, idle: TimeAmount)
     private let pacer: HandshakePacer
     private let balancer: LoopBalancer
-    /// Those that are open, or still have a task.
+    /// The connections that are open, or still have a task.
     private var handlers: [ObjectIdentifier: ConnectionHandler] = [:]
     /// Set once it shuts down.
     private var drained: EventLoopPromise<Void>?
 
     init(_ executor: EventLoopTaskExecutor, _ services: Services, _ balancer: LoopBalancer) {
         let limits = services.settings.limits
-        (self.executor, self.services, self.balancer, eventLoop) = (executor, services, balancer, executor.loop)
+        self.executor = executor
+        self.services = services
+        self.balancer = balancer
+        eventLoop = executor.loop
         responder = Responder(RouteTable.served(with: services.settings), services: services)
         times = (TimeAmount(limits.requestTime), TimeAmount(limits.readTime), TimeAmount(limits.idleTime))
         pacer = HandshakePacer(loop: eventLoop)
@@ -31,9 +34,11 @@ final class GatewayLoop: @unchecked Sendable {
         guard drained == nil else { throw ChannelError.ioOnClosedChannel }
         let limits = services.settings.limits
         var sizes = NIOHTTPDecoderLimitConfiguration()
-        (sizes.maxHeaderFieldSize, sizes.maxHeaderListSize) = (limits.headerBytes, limits.headerBytes)
+        sizes.maxHeaderFieldSize = limits.headerBytes
+        sizes.maxHeaderListSize = limits.headerBytes
         sizes.maxHeaderFieldCount = limits.headerFields
-        let (pipeline, handler) = (channel.pipeline.syncOperations, ConnectionHandler(self))
+        let pipeline = channel.pipeline.syncOperations
+        let handler = ConnectionHandler(self)
         try pipeline.addHandler(ByteHandler(handler))
         if let identity = services.settings.security.identity {
             try pipeline.addHandler(TLSDetector(for: .httpPort, identity: identity, pacer: pacer))

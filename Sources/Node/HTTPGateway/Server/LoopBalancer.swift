@@ -11,7 +11,8 @@ final class LoopBalancer: Sendable {
     /// Only the listener may take loops from `group`.
     init(_ group: any EventLoopGroup) {
         let loops = Array(group.makeIterator())
-        (self.group, self.loops) = (group, loops)
+        self.group = group
+        self.loops = loops
         connections = Mutex(loops.map { _ in 0 })
     }
 

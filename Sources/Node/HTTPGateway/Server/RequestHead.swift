@@ -6,7 +6,7 @@ struct RequestHead: Sendable {
     enum Field: UInt32, Sendable {
         case host, accept, authorization, cookie, expect, origin, traceparent, upgrade, cluster, contentEncoding, contentLength
         case contentType, fetchSite, idempotencyKey, ifNoneMatch, lastEventID, requestID, transferEncoding, prefer, steps
-        case stepsVersion, keepRefusals
+        case stepsVersion, keepRefusals, userAgent
 
         private static let names: [String: Field] = [
             "host": .host, "accept": .accept, "authorization": .authorization, "cookie": .cookie, "expect": .expect,
@@ -15,6 +15,7 @@ struct RequestHead: Sendable {
             "sec-fetch-site": .fetchSite, "idempotency-key": .idempotencyKey, "if-none-match": .ifNoneMatch,
             "last-event-id": .lastEventID, "x-request-id": .requestID, "transfer-encoding": .transferEncoding, "prefer": .prefer,
             "jobboard-steps": .steps, "jobboard-steps-version": .stepsVersion, "jobboard-keep-refusals": .keepRefusals,
+            "user-agent": .userAgent,
         ]
         private static let byLength: [[(name: [UInt8], field: Field)]] = (0..<32).map { length in
             names.filter { $0.key.utf8.count == length }.map { (Array($0.key.utf8), $0.value) }
@@ -45,7 +46,9 @@ struct RequestHead: Sendable {
     private var present: UInt32 = 0
 
     init(_ head: HTTPRequestHead) {
-        (method, target, isOld) = (head.method, head.uri, head.version == .http1_0)
+        method = head.method
+        target = head.uri
+        isOld = head.version == .http1_0
         fields.reserveCapacity(head.headers.count)
         for (name, value) in head.headers {
             if let field = Field(name: name) { add(field, Self.trimmed(value)) }
@@ -78,7 +81,10 @@ struct RequestHead: Sendable {
             present |= field.bit
             return fields.append((field, value))
         }
-        guard field != .host else { return hasTwoHosts = true }
+        guard field != .host else {
+            hasTwoHosts = true
+            return
+        }
         fields[index].value += (field == .cookie ? "; " : ", ") + value
     }
 

@@ -8,7 +8,9 @@ final class RequestParser: Sendable {
     private let costly: CostlyRequests
 
     init(limits: GatewayLimits, meters: GatewayMeters, costly: CostlyRequests) {
-        (self.limits, self.meters, self.costly) = (limits, meters, costly)
+        self.limits = limits
+        self.meters = meters
+        self.costly = costly
     }
 
     /// `turn` is set if the request has waited for one, which the caller must end.

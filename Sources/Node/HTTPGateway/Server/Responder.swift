@@ -109,11 +109,11 @@ final class Responder: Sendable {
                     client: services.client.withStepSupport(parsed.stepSupport), grant: services.grant, shared: services.shared)
             }
             // A body counts until its request is answered. Those of waits are small, and waits are limited in number.
-            let held = route.waits ? 0 : parsed.body.text.count
-            guard services.meters.takeBody(held, limit: services.settings.limits.bodyBytesInAll) else {
+            let bodyBytes = route.waits ? 0 : parsed.body.text.count
+            guard services.meters.takeBody(bodyBytes, limit: services.settings.limits.bodyBytesInAll) else {
                 throw .overloaded("too many large requests are pending; retry later")
             }
-            defer { services.meters.giveBackBody(held) }
+            defer { services.meters.giveBackBody(bodyBytes) }
             if let caller, route.access == .read { return try await runReading(route, parsed, for: caller, services) }
             if let key = parsed.idempotencyKey { return try await run(route, parsed, under: key, services) }
             return try await run(route, parsed, services)

@@ -42,10 +42,12 @@ struct ResponseBuffer {
     mutating func add(_ label: StaticString, microseconds: UInt64) {
         add(label, microseconds / 1000)
         buffer.writeStaticString(".")
-        var (rest, unit) = (microseconds % 1000, 100 as UInt64)
+        var rest = microseconds % 1000
+        var unit = 100 as UInt64
         repeat {
             write(rest / unit)
-            (rest, unit) = (rest % unit, unit / 10)
+            rest = rest % unit
+            unit = unit / 10
         } while rest > 0
     }
 

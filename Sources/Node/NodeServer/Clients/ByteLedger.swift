@@ -2,7 +2,7 @@
 struct ByteLedger {
     let limit: Int
     private(set) var total = 0
-    private var held: [UInt64: Int] = [:]
+    private var byConnection: [UInt64: Int] = [:]
 
     init(limit: Int) {
         self.limit = limit
@@ -13,17 +13,17 @@ struct ByteLedger {
     mutating func set(
         _ bytes: Int, of number: UInt64, weight: (_ number: UInt64, _ bytes: Int) -> Int = { $1 }
     ) -> UInt64? {
-        let old = bytes > 0 ? held.updateValue(bytes, forKey: number) : held.removeValue(forKey: number)
+        let old = bytes > 0 ? byConnection.updateValue(bytes, forKey: number) : byConnection.removeValue(forKey: number)
         total += bytes - (old ?? 0)
         guard total > limit else { return nil }
-        let heaviest = held.map { (weight: weight($0.key, $0.value), number: $0.key) }
+        let heaviest = byConnection.map { (weight: weight($0.key, $0.value), number: $0.key) }
             .max { ($0.weight, $1.number) < ($1.weight, $0.number) }
         return heaviest?.number
     }
 
     /// The most bytes that any one connection holds.
-    var most: Int { held.values.max() ?? 0 }
+    var most: Int { byConnection.values.max() ?? 0 }
 
     /// The connections that hold at least one byte.
-    var holders: Dictionary<UInt64, Int>.Keys { held.keys }
+    var connections: Dictionary<UInt64, Int>.Keys { byConnection.keys }
 }

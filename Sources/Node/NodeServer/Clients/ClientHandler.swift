@@ -87,12 +87,15 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
 
     /// Called by NIO before it reads from the socket; postponed while reading is paused.
     func read(context: ChannelHandlerContext) {
-        guard !isHeld else { return pause.wantsRead = true }
+        guard !isPaused else {
+            pause.wantsRead = true
+            return
+        }
         context.read()
     }
 
     /// Reading is paused until the client has read answers, its requests are answered, or its turn has come.
-    private var isHeld: Bool { unsent.isBlocking || pause.waitsForTurn || accepted.requests >= requests.limit }
+    private var isPaused: Bool { unsent.isBlocking || pause.waitsForTurn || accepted.requests >= requests.limit }
 
     private func takeFrames() {
         guard !isTaking else { return }
@@ -100,7 +103,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         defer { isTaking = false }
         var hasAdvanced = false
         do {
-            while context != nil, !isHeld {
+            while context != nil, !isPaused {
                 if hasGreeted, !node.takesRequests {
                     pause.waitsForTurn = true
                     node.wait(self)
@@ -113,7 +116,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
                 try body.withUnsafeReadableBytes { bytes throws(WireError) in try take(bytes) }
             }
         } catch {
-            if !hasGreeted, splitter.holdsHTTP {
+            if !hasGreeted, splitter.beginsWithHTTP {
                 context?.writeAndFlush(wrapOutboundOut(MisdirectedHTTP.answer(onPortOf: "library clients")), promise: nil)
                 refuse("it sent an HTTP request; HTTP is served on http_port")
             } else {
@@ -121,14 +124,14 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
             }
         }
         if hasOwnAnswers { flush() }
-        accepted.received(left: splitter.count, hasAdvanced: hasAdvanced, isHeld: isHeld)
+        accepted.received(left: splitter.count, hasAdvanced: hasAdvanced, isPaused: isPaused)
     }
 
     /// Resumes reading: first takes the frames that are already buffered, then reads from the socket.
     private func goOnReading() {
-        guard pause.wantsRead || splitter.count > 0, !isHeld, !isTaking else { return }
+        guard pause.wantsRead || splitter.count > 0, !isPaused, !isTaking else { return }
         takeFrames()
-        guard pause.wantsRead, !isHeld else { return }
+        guard pause.wantsRead, !isPaused else { return }
         pause.wantsRead = false
         context?.read()
     }
@@ -218,7 +221,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     func write(_ response: Response, number: UInt64) -> Bool {
         requests.ended(number, with: response)
         accepted.requests = requests.count
-        let (start, response) = (output.count, postponingIfCrowded(response))
+        let start = output.count
+        let response = postponingIfCrowded(response)
         if let access {
             ClientCodec.append(access.visible(response, number), number: number, to: &output)
         } else {
@@ -270,7 +274,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
 
     private func unsentChanged() {
         guard context != nil else { return }
-        accepted.holds(unsent: unsent.count)
+        accepted.buffers(unsent: unsent.count)
         if unsent.count > budgets[.unsentBytesPerConnection] {
             node.connections.exceeded(.unsentBytesPerConnection)
             return refuse("it is not reading its responses")

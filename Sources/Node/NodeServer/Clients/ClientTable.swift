@@ -5,7 +5,7 @@ import WireFormat
 final class ClientTable<Node: ClientListener> {
     private var clients: [UInt64: ClientHandler<Node>] = [:]
     private var nextConnection: UInt64 = 1
-    /// Those that have responses to send since the last flush.
+    /// The clients that have responses to send since the last flush.
     private var unflushed: [ClientHandler<Node>] = []
     /// The addresses that new clients are told, and the connections whose clients were told fewer.
     private var announced: [String] = []

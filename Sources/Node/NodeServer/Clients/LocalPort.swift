@@ -27,7 +27,10 @@ package final class LocalPort: Sendable {
             let kind = CInt(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue)
             guard let listener, socketpair(AF_UNIX, kind, 0, &ends) == 0 else { return nil }
             listener.loop.execute { [self, socket = ends[1]] in
-                guard self.listener.withLockedValue({ $0 != nil }) else { return _ = Glibc.close(socket) }
+                guard self.listener.withLockedValue({ $0 != nil }) else {
+                    _ = Glibc.close(socket)
+                    return
+                }
                 _ = ClientBootstrap(group: listener.loop)
                     .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try listener.serve(channel) } }
                     .withConnectedSocket(socket)

@@ -14,7 +14,7 @@ struct OpenRequests {
 
     init(limit: Int) { self.limit = limit }
 
-    /// Those that the node should answer soon.
+    /// The requests that the node should answer soon.
     var count: Int { writes + reads.count }
 
     mutating func began(_ request: Request, _ number: UInt64) {
@@ -22,7 +22,7 @@ struct OpenRequests {
         case .write(let call, let sending) where sending.waitMilliseconds > 0 && call.command.mayWait: waiting.insert(number)
         case .write, .session, .transferLeadership, .raiseFormat, .changeMembers: writes += 1
         case .read, .heartbeat: reads.insert(number)
-        case .waitForClaimable, .waitForEnd, .watch: waiting.insert(number)
+        case .waitForClaimable, .waitForEnd, .follow, .waitForAnswer, .watch: waiting.insert(number)
         case .cancel(let other):
             waiting.remove(other)
             reads.remove(other)

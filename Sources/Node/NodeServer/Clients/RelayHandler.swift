@@ -31,7 +31,8 @@ final class RelayHandler: ChannelDuplexHandler {
         _ handler: ChannelHandlerContext, _ accepted: AcceptedConnection, in registry: ConnectionRegistry, hello: ClientHello,
         to leader: String, tls: TLSDialer?
     ) {
-        let (client, near) = (handler.channel, RelayHandler(accepted))
+        let client = handler.channel
+        let near = RelayHandler(accepted)
         guard let colon = leader.lastIndex(of: ":"), let port = Int(leader[colon...].dropFirst()),
             (try? client.pipeline.syncOperations.addHandler(near, position: .before(handler.handler))) != nil
         else { return registry.endRelay(of: accepted) }
@@ -61,12 +62,15 @@ final class RelayHandler: ChannelDuplexHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         // A client sends nothing before it has the leader's hello.
         guard let target = other?.context else { return context.close(promise: nil) }
-        accepted.received(left: 0, hasAdvanced: true, isHeld: false)
+        accepted.received(left: 0, hasAdvanced: true, isPaused: false)
         target.writeAndFlush(data, promise: nil)
     }
 
     func read(context: ChannelHandlerContext) {
-        guard other?.context?.channel.isWritable ?? true else { return wantsRead = true }
+        guard other?.context?.channel.isWritable ?? true else {
+            wantsRead = true
+            return
+        }
         context.read()
     }
 

@@ -3,8 +3,9 @@ import Glibc
 
 extension ClusterConfiguration {
     /// For the node with this data folder. By default its finished jobs may take a tenth of the file system.
-    func finishedOptions(in folder: String) -> JournalOptions? {
-        var (options, status) = (finishedOptions, statvfs())
+    func finishedOptions(in folder: String) -> ArchiveOptions? {
+        var options = finishedOptions
+        var status = statvfs()
         guard let least = options?.defaultBytes, statvfs(folder, &status) == 0 else { return options }
         let (total, isHuge) = UInt64(status.f_blocks).multipliedReportingOverflow(by: UInt64(status.f_frsize))
         // In whole gibibytes, so that disks of about one size keep the same jobs.

@@ -122,17 +122,23 @@ package struct ClusterConfiguration: Sendable, Equatable {
     }
 
     /// Nil if the node is to keep no event journal.
-    package var journalOptions: JournalOptions? {
+    package var journalOptions: ArchiveOptions? {
         guard journal.bytes > 0 else { return nil }
-        var options = JournalOptions(maxBytes: journal.bytes, maxAge: journal.days * 86_400_000)
-        if journal.hasDefaultBytes { (options.maxBytes, options.defaultBytes) = (Journal.mostBytes, journal.bytes) }
+        var options = ArchiveOptions(maxBytes: journal.bytes, maxAge: journal.days * 86_400_000)
+        if journal.hasDefaultBytes {
+            options.maxBytes = Journal.mostBytes
+            options.defaultBytes = journal.bytes
+        }
         return options
     }
 
     /// Nil if the node is to store no finished jobs.
-    package var finishedOptions: JournalOptions? {
+    package var finishedOptions: ArchiveOptions? {
         guard var options = journalOptions, journal.finishedBytes > 0 else { return nil }
-        if !journal.hasDefaultFinishedBytes { (options.maxBytes, options.defaultBytes) = (journal.finishedBytes, nil) }
+        if !journal.hasDefaultFinishedBytes {
+            options.maxBytes = journal.finishedBytes
+            options.defaultBytes = nil
+        }
         return options
     }
 

@@ -177,7 +177,8 @@ package struct FileCheck: Sendable {
         let name = "node \(peer.id) at \(peer.host):\(peer.peerPort)"
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let answer = loop.makePromise(of: String?.self)
-        let (context, id) = (context.dialling, NodeID(peer.id))
+        let context = context.dialling
+        let id = NodeID(peer.id)
         let match = NIOLockedValueBox("")
         let late = loop.scheduleTask(in: time) { answer.fail(ChannelError.connectTimeout(time)) }
         ClientBootstrap(group: loop)

@@ -45,7 +45,8 @@ final class LiveClusterFile: Sendable {
         next.nodes = file.nodes
         let network = try NodeNetwork(next, own: own)
         let changed = state.withLock { state in
-            (state.configuration, state.network) = (next, network)
+            state.configuration = next
+            state.network = network
             return state.changed
         }
         changed?()

@@ -114,9 +114,9 @@ struct NoticeLog {
             logger.warning("all reachable disks are nearly full: posts will be refused to keep the archive", metadata: part)
         case .backlog(true): logger.warning("the disk is behind with the archive", metadata: part)
         case .backlog(false): logger.info("the disk has caught up with the archive", metadata: part)
-        case .holdsBackWrites(true):
+        case .refusesWrites(true):
             logger.warning("too many disks are behind with the archive: posts and consumes wait", metadata: part)
-        case .holdsBackWrites(false): logger.info("posts and consumes no longer wait for the archive", metadata: part)
+        case .refusesWrites(false): logger.info("posts and consumes no longer wait for the archive", metadata: part)
         case .overflow:
             logger.error(
                 "only the log has a part of the archive: restart this node when its disk works", metadata: part)

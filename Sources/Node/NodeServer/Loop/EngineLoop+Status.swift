@@ -6,7 +6,8 @@ extension EngineLoop {
         var status = status
         peers.markReachable(in: &status)
         peers.addMissingStreams(to: &status)
-        (status.history, status.rivals) = (history, peers.histories.rivals)
+        status.history = history
+        status.rivals = peers.histories.rivals
         status.commitTimes = turns.commits.times
         status.budgets += connections.readings
         if !peers.links.isEmpty { status.budgets.append(PeerLink.reading(peers.links.values, connections.budgets)) }

@@ -88,7 +88,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         let count = ticks.count
         if count % 20 == 0 {
             storage.disk.addChecks()
-            storage.journal?.flush()
+            storage.archive?.flush()
             storage.tendBackups()
         }
         if count % 10 == 1 { clients.announce(turns.engine.memberAddresses, history) }
@@ -97,7 +97,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         if count % 100 == 0 {
             storage.snapshots.scrub()
             storage.tendMemory(stateBytes: turns.engine.state.machine.accountedBytes)
-            if count % 500 == 0 { storage.journal?.writeFinished(isThorough: false) }
+            if count % 500 == 0 { storage.archive?.writeFinished(isThorough: false) }
             connections.sweep()
         }
         peers.tick()
@@ -322,7 +322,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
                     ended(.broken(.tooOld("the cluster", format)))
                 }
                 NoticeLog(logger: logger).write(notice)
-            case .persist, .load, .answer, .takeSnapshot, .computeDigest, .journal, .openSnapshot, .storeChunk, .finishSnapshot,
+            case .persist, .load, .answer, .takeSnapshot, .computeDigest, .archive, .openSnapshot, .storeChunk, .finishSnapshot,
                 .repair, .combine, .release, .eraseLog, .meet, .backup, .raiseFolder, .details:
                 storage.carryOut(effect)
             case .send, .transfer, .halt: break

@@ -57,16 +57,17 @@ struct EngineTurns: ~Copyable {
         if let lastTurn, moment.monotonic > lastTurn + engine.settings.stallTime { inputs.insert(.stalled, at: 0) }
         lastTurn = moment.monotonic
         engine.step(taking: &inputs, at: moment, into: &effects)
-        (weight, hasDeferredWork) = (0, engine.hasDeferredWork)
+        weight = 0
+        hasDeferredWork = engine.hasDeferredWork
         hasPostponedApply = engine.hasPostponedApply
         commits.turned(
             isLeader: engine.replica.isLeader, last: engine.replica.log.lastIndex, commit: engine.replica.commit)
         return effects
     }
 
-    mutating func observe(with observer: any EventObserver) { feed = EventFeed(observer, engine.state.history) }
+    mutating func observe(with observer: any EventObserver) { feed = EventFeed(observer, engine.state.recentEvents) }
 
-    mutating func passEvents() { feed?.pass(engine.state.history) }
+    mutating func passEvents() { feed?.pass(engine.state.recentEvents) }
 
     mutating func reuse(_ array: inout [EngineEffect]) {
         array.removeAll(keepingCapacity: true)

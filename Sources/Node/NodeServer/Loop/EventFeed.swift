@@ -6,20 +6,20 @@ struct EventFeed {
     private let observer: any EventObserver
     private var next: UInt64
 
-    init(_ observer: any EventObserver, _ history: EventHistory) {
+    init(_ observer: any EventObserver, _ recentEvents: RecentEvents) {
         self.observer = observer
-        next = history.nextPosition
+        next = recentEvents.nextPosition
         observer.begin(after: next - 1)
     }
 
-    mutating func pass(_ history: EventHistory) {
+    mutating func pass(_ recentEvents: RecentEvents) {
         // A node that catches up can skip events, or apply more in one turn than it keeps.
-        if next < history.oldest {
-            next = history.oldest
+        if next < recentEvents.oldest {
+            next = recentEvents.oldest
             observer.begin(after: next - 1)
         }
-        while next < history.nextPosition {
-            let events = history.run(from: next)
+        while next < recentEvents.nextPosition {
+            let events = recentEvents.run(from: next)
             observer.add(events)
             next += UInt64(events.count)
         }

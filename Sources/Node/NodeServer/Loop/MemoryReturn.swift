@@ -13,19 +13,20 @@ struct MemoryReturn {
     /// Seconds until the rest is returned; nil if there is none. A replay may have left some.
     private var countdown: Int? = quietSeconds
 
-    /// To be called once a second. `isHeld`: a snapshot holds a copy of an earlier state.
-    mutating func isDue(stateBytes: Int, isHeld: Bool) -> Bool {
+    /// To be called once a second. `isSnapshotting`: a snapshot has a copy of an earlier state.
+    mutating func isDue(stateBytes: Int, isSnapshotting: Bool) -> Bool {
         defer { previous = stateBytes }
         peak = max(peak, stateBytes)
         let freed = peak - stateBytes
         let isDraining = previous - stateBytes >= Self.least / 16
         if freed >= Self.least, countdown == nil || isDraining { countdown = Self.quietSeconds }
-        guard let left = countdown, !isHeld else { return false }
+        guard let left = countdown, !isSnapshotting else { return false }
         guard freed >= Self.step || left == 0 else {
             countdown = left - 1
             return false
         }
-        (peak, countdown) = (stateBytes, left == 0 ? nil : Self.quietSeconds)
+        peak = stateBytes
+        countdown = left == 0 ? nil : Self.quietSeconds
         return true
     }
 }

@@ -36,7 +36,10 @@ final class KnownFormats: Sendable {
         let committed = DataFormat(rawValue: facts.formats.oldest).flatMap { format in
             format >= .oldestServed || facts.nodeHistory?.hasCommitted == true ? format : nil
         }
-        state.withLock { ($0.offers[peer], $0.committed[peer]) = (newest, committed) }
+        state.withLock {
+            $0.offers[peer] = newest
+            $0.committed[peer] = committed
+        }
         return .peerOffers(peer, newest)
     }
 

@@ -44,7 +44,10 @@ final class KnownOpenings: Sendable {
     /// Adds the openings to the facts that this node's hello tells the peer.
     func complete(_ facts: PeerFacts, for peer: NodeID) -> PeerFacts {
         var facts = facts
-        state.withLock { (facts.openings, facts.met) = ($0.own, $0.met[peer]) }
+        state.withLock {
+            facts.openings = $0.own
+            facts.met = $0.met[peer]
+        }
         return facts
     }
 

@@ -63,9 +63,9 @@ final class PeerAcceptHandler: ChannelInboundHandler {
             if case .open(let peer, _, _) = state { noteFlow(of: count, from: peer) }
             // Count received bytes only before the proof. A known peer's incomplete frame has a limited length, and its stream
             // must not be closed because other connections hold many bytes.
-            if case .greeting = state { accepted.holds(received: input.count) } else { accepted.holds(received: 0) }
+            if case .greeting = state { accepted.buffers(received: input.count) } else { accepted.buffers(received: 0) }
         } catch {
-            guard case .greeting = state, input.holdsHTTP else { return refuse("\(error)") }
+            guard case .greeting = state, input.beginsWithHTTP else { return refuse("\(error)") }
             channel.writeAndFlush(wrapOutboundOut(MisdirectedHTTP.answer(onPortOf: "the other nodes")), promise: nil)
             refuse("it sent an HTTP request; HTTP is served on http_port")
         }
@@ -210,7 +210,10 @@ final class PeerAcceptHandler: ChannelInboundHandler {
     func end() {
         handshakeTimer?.cancel()
         channel?.close(promise: nil)
-        guard case .open(let peer, _, _) = state else { return state = .closed }
+        guard case .open(let peer, _, _) = state else {
+            state = .closed
+            return
+        }
         state = .closed
         if secured == nil { context.security?.countPlain(.peer, isOpen: false) }
         node.links[peer]?.lost(self)

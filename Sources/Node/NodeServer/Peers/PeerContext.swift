@@ -54,7 +54,8 @@ struct PeerContext: Sendable {
     /// Certificates prove who the sides are, so the handshake inside TLS runs under a public secret.
     var insideTLS: PeerContext {
         var context = self
-        (context.secret, context.isInsideTLS) = (ClusterSecret("jobboard inside TLS", cluster: cluster), true)
+        context.secret = ClusterSecret("jobboard inside TLS", cluster: cluster)
+        context.isInsideTLS = true
         return context
     }
 
@@ -73,10 +74,12 @@ struct PeerContext: Sendable {
         let members = (origin.membership ?? membership).ids
         let digest = Membership(voters: members, generation: origin.generation).digest(cluster: BlockCodec.clusterTag(cluster))
         var facts = PeerFacts(membership: digest, members: members, epoch: epoch)
-        (facts.generation, facts.isEmpty) = (origin.generation, origin.isEmpty)
+        facts.generation = origin.generation
+        facts.isEmpty = origin.isEmpty
         facts.formats = openings.formats.own
         facts.knowsFounders = origin.format > .one || origin.generation > 0 || facts.formats.oldest > 1
-        (facts.nodeHistory, facts.retired) = (histories.own, histories.retired)
+        facts.nodeHistory = histories.own
+        facts.retired = histories.retired
         return facts
     }
 

@@ -75,14 +75,17 @@ final class PeerLink {
     /// True if an authority has been removed since the last call.
     func renewsDatagramKey() -> Bool {
         guard let current = context.security?.files.removals, current != removals else { return false }
-        (removals, datagramKey) = (current, DatagramKey(context.datagramKey(for: peer)))
+        removals = current
+        datagramKey = DatagramKey(context.datagramKey(for: peer))
         return true
     }
 
     private func dial() {
         state = .dialling
         let bound = NIOLoopBound(self, eventLoop: node.loop)
-        let (context, peer, node) = (context, peer, node)
+        let context = context
+        let peer = peer
+        let node = node
         ClientBootstrap(group: node.loop)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_keepalive), value: 1)

@@ -5,7 +5,8 @@ import Crypto
 /// It keeps the hashes of the padded key, and calls no generic code. On a short record, that costs several times less than
 /// swift-crypto's `HMAC` or `AES.GCM`.
 struct ShortRecordCode {
-    private var (inner, outer) = (SHA256(), SHA256())
+    private var inner = SHA256()
+    private var outer = SHA256()
 
     /// Precondition: the key has at most 64 bytes.
     init(_ key: SymmetricKey) {
@@ -15,7 +16,8 @@ struct ShortRecordCode {
     }
 
     func code(number: UInt64, over bytes: UnsafeRawBufferPointer) -> SIMD2<UInt64> {
-        var (inner, outer) = (inner, outer)
+        var inner = inner
+        var outer = outer
         withUnsafeBytes(of: number.littleEndian) { inner.update(bufferPointer: $0) }
         inner.update(bufferPointer: bytes)
         inner.finalize().withUnsafeBytes { outer.update(bufferPointer: $0) }

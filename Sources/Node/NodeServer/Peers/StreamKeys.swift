@@ -14,7 +14,8 @@ struct StreamKeys: Sendable, Equatable {
             RecordKeys(
                 long: secret.streamKey(of: sender, greetings), short: secret.streamKey(of: sender, greetings, use: " short"))
         }
-        (sending, receiving) = (keys(of: own), keys(of: own.other))
+        sending = keys(of: own)
+        receiving = keys(of: own.other)
     }
 }
 
@@ -83,7 +84,7 @@ struct StreamInput {
     /// Bytes that were received and not yet taken.
     var count: Int { buffer.readableBytes }
 
-    var holdsHTTP: Bool { MisdirectedHTTP.begins(buffer) }
+    var beginsWithHTTP: Bool { MisdirectedHTTP.begins(buffer) }
 
     /// The body of the next handshake frame, once it is complete.
     mutating func nextGreeting() throws(WireError) -> ByteBuffer? {

@@ -33,14 +33,14 @@ enum NodeOpening {
             try TestClockMarker.check(disk, folder: folder, hasTestClock: configuration.hasTestClock)
             var settings = configuration.engineSettings()
             let reserve = DiskReserve(on: disk, settings.disk)
-            let journal = try configuration.journalOptions.map {
-                try JournalService(
-                    on: try PosixDisk(path: folder, access: .journal), cluster: configuration.cluster, options: $0,
+            let archive = try configuration.journalOptions.map {
+                try ArchiveService(
+                    on: try PosixDisk(path: folder, access: .selfChecking), cluster: configuration.cluster, options: $0,
                     finished: configuration.finishedOptions(in: folder), reserve: reserve)
             }
-            // At once: after a repair the journal is opened again, and the files that were removed now are not found then.
-            report(badFiles: journal?.notes ?? [], logger)
-            settings.hasUnusedFinishedFiles = try journal?.finished == nil && disk.hasJournalFiles(of: .finished)
+            // At once: after a repair the archive is opened again, and the files that were removed now are not found then.
+            report(badFiles: archive?.notes ?? [], logger)
+            settings.hasUnusedFinishedFiles = try archive?.finished == nil && disk.hasArchiveFiles(of: .finished)
             // No older version opens such a folder, so an interrupted upgrade can only go on.
             settings.upgrades = upgrades || EventLog.origin(on: disk).format > .oldestServed
             let memory = MemoryWarnings(limit: settings.replica.memoryBytes, system: MemoryLimit.lowest(), logger: logger)
@@ -49,7 +49,7 @@ enum NodeOpening {
             let found = try NodeRecovery.open(
                 on: disk, node: node, voters: configuration.nodes.map { NodeID($0.id) }, settings: settings,
                 options: EventLogOptions(segmentBytes: configuration.segmentBytes, readySpares: 2), emptyLog: emptyLog,
-                lacking: lacking, journal: journal, detailsDisk: try PosixDisk(path: folder, access: .journal),
+                lacking: lacking, archive: archive, detailsDisk: try PosixDisk(path: folder, access: .selfChecking),
                 reserve: reserve, seed: UInt64.random(in: .min ... .max), now: EngineLoop.now())
             report(found, folder, logger)
             if case .whole(let node) = found { memory.check(loaded: node.engine.countedBytes) }

@@ -13,7 +13,7 @@ final class RecoveredNode {
     let lastIndex: LogIndex
     let repairs: RepairStatus
     let settings: EngineSettings
-    let journal: JournalService?
+    let archive: ArchiveService?
     let details: DetailsService
     private var engine: Engine?
 
@@ -22,7 +22,7 @@ final class RecoveredNode {
         lastIndex = recovery.engine.replica.log.lastIndex
         self.repairs = repairs
         settings = recovery.engine.settings
-        journal = recovery.journal
+        archive = recovery.archive
         details = recovery.details
         engine = recovery.engine
     }

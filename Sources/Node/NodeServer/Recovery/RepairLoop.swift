@@ -54,10 +54,13 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
         latest.members = members.map {
             NodeStatus.Member(node: $0.id, clientAddress: $0.clientAddress, reachable: true, datagrams: true, durable: 0)
         }
-        (latest.repair, latest.headroom) = (repair.state.status, repair.headroom)
-        (latest.formats.version, latest.formats.folder) = (context.version, repair.format.rawValue)
+        latest.repair = repair.state.status
+        latest.headroom = repair.headroom
+        latest.formats.version = context.version
+        latest.formats.folder = repair.format.rawValue
         latest.formats.newest = DataFormat.newest.rawValue
-        (latest.generation, latest.archive) = (repair.origin.generation, archive)
+        latest.generation = repair.origin.generation
+        latest.archive = archive
         self.repair = RepairWorker(repair, logger: logger)
         messages = BudgetMeter(.peerQuestions, connections.budgets)
         self.logger = logger
@@ -204,7 +207,8 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
 
     private func take(_ step: RepairWorker.Step) {
         guard !isOver else { return }
-        (latest.repair, latest.headroom) = (step.status, step.headroom)
+        latest.repair = step.status
+        latest.headroom = step.headroom
         for (peer, transfer) in step.transfers {
             links[peer]?.send(transfer, from: NodeID(hello.node))
             links[peer]?.flush()
@@ -242,9 +246,10 @@ extension ClusterConfiguration {
     var archiveLimits: ArchiveStatus {
         var status = ArchiveStatus()
         for (part, options) in [(ArchivePart.events, journalOptions), (.finished, finishedOptions)] {
-            var details = ArchiveStatus.Details()
-            (details.maxBytes, details.maxAge) = (options?.maxBytes ?? 0, options?.maxAge ?? 0)
-            status[part].details = details
+            var diagnostics = ArchiveStatus.Diagnostics()
+            diagnostics.maxBytes = options?.maxBytes ?? 0
+            diagnostics.maxAge = options?.maxAge ?? 0
+            status[part].diagnostics = diagnostics
         }
         return status
     }

@@ -26,7 +26,10 @@ package struct AccessFile: Sendable, Equatable {
             self.init(grant, salt: grant.principal == Grant.anonymous ? nil : String(ClusterSecret.fresh().prefix(32)))
         }
 
-        init(_ grant: Grant, salt: String?) { (self.grant, self.salt) = (grant, salt) }
+        init(_ grant: Grant, salt: String?) {
+            self.grant = grant
+            self.salt = salt
+        }
 
         /// Returns the token, of which only the hash is kept.
         package mutating func addToken(expires: JobTimestamp?) -> String {
@@ -70,7 +73,8 @@ package struct AccessFile: Sendable, Equatable {
 
     /// Checks what the types of the keys don't.
     package func check() throws(ConfigurationError) {
-        var (names, hashes) = (Set<String>(), Set<String>())
+        var names = Set<String>()
+        var hashes = Set<String>()
         for entry in entries {
             func wrong(_ what: String) -> ConfigurationError {
                 ConfigurationError("principal \(entry.name.debugDescription): \(what)")
@@ -103,24 +107,7 @@ package struct AccessFile: Sendable, Equatable {
 
     /// One line for each principal.
     package var text: [UInt8] {
-        let lines = entries.map { entry in
-            var json = JSONWriter()
-            json.beginObject()
-            json.field("name", entry.name)
-            Grant.rightsTable.writeKeys(of: entry.grant, to: &json)
-            if let salt = entry.salt { json.field("salt", salt) }
-            json.key("tokens")
-            json.beginArray()
-            for token in entry.tokens {
-                json.beginObject()
-                json.field("sha256", token.sha256)
-                if let end = token.expires { json.field("expires", RFC3339.text(end)) }
-                json.endObject()
-            }
-            json.endArray()
-            json.endObject()
-            return "\n  " + json.text
-        }
+        let lines = entries.map { "\n  " + $0.json }
         return Array("{\"principals\": [\(lines.joined(separator: ","))\n]}\n".utf8)
     }
 
@@ -154,7 +141,8 @@ package struct AccessFile: Sendable, Equatable {
 
     private static func token(_ value: JSONValue, at place: String) throws(ConfigurationError) -> Token {
         var fields = try FileSection(value, name: place)
-        let (hash, end) = (try fields.name("sha256").lowercased(), try fields.optionalText("expires"))
+        let hash = try fields.name("sha256").lowercased()
+        let end = try fields.optionalText("expires")
         guard hash.utf8.count == 64, hash.allSatisfy(\.isHexDigit) else {
             throw ConfigurationError("\"sha256\" in \(place) must be 64 hexadecimal digits")
         }
@@ -163,5 +151,36 @@ package struct AccessFile: Sendable, Equatable {
         }
         try fields.refuseOthers()
         return Token(sha256: hash, expires: end.flatMap { RFC3339.parse($0) })
+    }
+}
+
+extension AccessFile.Entry {
+    var json: String {
+        var json = JSONWriter()
+        json.beginObject()
+        json.field("name", name)
+        Grant.rightsTable.writeKeys(of: grant, to: &json)
+        if let salt { json.field("salt", salt) }
+        json.key("tokens")
+        json.beginArray()
+        for token in tokens { token.write(to: &json) }
+        json.endArray()
+        json.endObject()
+        return json.text
+    }
+}
+
+extension AccessFile.Token {
+    var json: String {
+        var json = JSONWriter()
+        write(to: &json)
+        return json.text
+    }
+
+    fileprivate func write(to json: inout JSONWriter) {
+        json.beginObject()
+        json.field("sha256", sha256)
+        if let expires { json.field("expires", RFC3339.text(expires)) }
+        json.endObject()
     }
 }

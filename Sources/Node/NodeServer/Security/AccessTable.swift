@@ -33,6 +33,12 @@ final class AccessTable: Sendable {
         return principal
     }
 
+    /// The hashes of the principals that can log in.
+    func principals(at now: Int64) -> Set<UInt64> {
+        let holders = byHash.values.filter { $0.expires?.milliseconds ?? .max > now }.map(\.principal)
+        return Set((holders + [anonymous].compactMap(\.self)).map(\.hash))
+    }
+
     func nextExpiry(after now: Int64) -> Int64 {
         byHash.values.compactMap(\.expires?.milliseconds).filter { $0 > now }.min() ?? .max
     }
@@ -41,10 +47,14 @@ final class AccessTable: Sendable {
 /// Who makes a request.
 final class Principal: Sendable, Equatable {
     let grant: Grant
+    /// Stands for the principal in its sessions, and is never 0. A name that is revoked and added again has another salt.
+    let hash: UInt64
     private let salt: SymmetricKey?
 
     init(_ grant: Grant, salt: String?) {
         self.grant = grant
+        let text = "\(grant.principal ?? Grant.anonymous) \(salt ?? "")"
+        hash = max(1, UInt64(AccessFile.hash(Array(text.utf8)).prefix(16), radix: 16) ?? 0)
         self.salt = salt.map { SymmetricKey(data: Array($0.utf8)) }
     }
 

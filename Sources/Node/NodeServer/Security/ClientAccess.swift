@@ -24,7 +24,9 @@ final class ClientAccess {
     private static let everyone = Principal(.unrestricted, salt: nil)
 
     init(_ door: ClientDoor, _ channel: any Channel) {
-        (self.door, self.channel, address) = (door, channel, channel.remoteAddress)
+        self.door = door
+        self.channel = channel
+        address = channel.remoteAddress
     }
 
     /// Why all requests are refused; nil if the client is known.
@@ -114,8 +116,9 @@ final class ClientAccess {
         } else if forwarding != nil, principal.grant.isRestricted {
             restricted[number] = (principal, nil)
         }
-        if case .write(var call, let sending) = request, let key = call.key {
-            call.key = principal.salted(key)
+        if case .write(var call, let sending) = request {
+            call.key = call.key.map(principal.salted)
+            call.command.setPrincipal(principal.hash)
             request = .write(call, sending)
         }
         return nil
@@ -230,7 +233,7 @@ extension Command {
     /// Whether its answer may have jobs that the caller does not hold.
     fileprivate var mayShowOthersJobs: Bool {
         switch self {
-        case .post, .exchange, .workflow(.signal): true
+        case .post, .exchange, .workflow(.signal), .workflow(.send): true
         default: false
         }
     }

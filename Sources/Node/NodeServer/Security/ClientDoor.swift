@@ -20,9 +20,14 @@ final class ClientDoor: @unchecked Sendable {
     var clients: [ObjectIdentifier: ClientAccess] = [:]
     private var identity: AnyObject
     private var nextExpiry: Int64
+    /// Gets the hashes of the principals that can log in, whenever those may have changed.
+    private let announce: (Set<UInt64>?) -> Void
 
-    init(_ security: NodeSecurity, on loop: any EventLoop, logger: Logger) {
-        (self.security, self.loop, self.logger) = (security, loop, logger)
+    init(_ security: NodeSecurity, on loop: any EventLoop, logger: Logger, announce: @escaping (Set<UInt64>?) -> Void) {
+        self.announce = announce
+        self.security = security
+        self.loop = loop
+        self.logger = logger
         strangers = StrangerLog(logger: logger)
         table = security.files.table
         identity = security.files.identity
@@ -36,9 +41,13 @@ final class ClientDoor: @unchecked Sendable {
 
     func review() {
         now = Int64(EngineLoop.now().wall)
-        let (newTable, newIdentity) = (security.files.table, security.files.identity)
+        let newTable = security.files.table
+        let newIdentity = security.files.identity
         guard newTable !== table || newIdentity !== identity || now >= nextExpiry else { return }
-        (table, identity, nextExpiry) = (newTable, newIdentity, newTable?.nextExpiry(after: now) ?? .max)
+        table = newTable
+        identity = newIdentity
+        nextExpiry = newTable?.nextExpiry(after: now) ?? .max
+        announce(table?.principals(at: now))
         for client in clients.values { client.review() }
     }
 

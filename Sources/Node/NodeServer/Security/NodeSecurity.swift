@@ -58,8 +58,10 @@ package final class NodeSecurity: Sendable {
     var status: SecurityStatus {
         var status = counts.withLock { $0 }
         let identity = files.identity
-        (status.certificateEnd, status.authorityEnd) = (identity.certificateEnd, identity.authorityEnd)
-        (status.accessDigest, status.isStale) = (files.table?.digest ?? 0, files.isStale)
+        status.certificateEnd = identity.certificateEnd
+        status.authorityEnd = identity.authorityEnd
+        status.accessDigest = files.table?.digest ?? 0
+        status.isStale = files.isStale
         return status
     }
 }

@@ -13,7 +13,7 @@ extension Request {
                 (LogKey.voters, change.voters.map { "\($0)" }.joined(separator: ",")),
                 (LogKey.dryRun, change.isDryRun ? "true" : nil),
             ]
-        case .session, .read, .waitForClaimable, .waitForEnd, .watch, .heartbeat, .cancel: []
+        case .session, .read, .waitForClaimable, .waitForEnd, .follow, .waitForAnswer, .watch, .heartbeat, .cancel: []
         }
     }
 }

@@ -69,7 +69,8 @@ package final class SecurityFiles: Sendable {
             queue.async { [self] in
                 defer { continuation.resume() }
                 let before = identity
-                let (tls, tokens) = (certificates.refresh(), access?.refresh())
+                let tls = certificates.refresh()
+                let tokens = access?.refresh()
                 history.withLock {
                     if !identity.trustsAll(of: before) { $0.removals += 1 }
                     $0.isStale = tls.hasFailed || tokens?.hasFailed == true

@@ -12,7 +12,7 @@ final class AcceptedConnection {
     /// Requests that are yet to be answered; waits and watches don't count.
     var requests = 0
     private(set) var isOpen = true
-    /// It is about to be closed, since a budget is exceeded.
+    /// The connection is about to be closed, since a budget is exceeded.
     var isShed = false
     var isRelayed = false
     /// Bytes that were received and not yet taken as frames.
@@ -20,7 +20,7 @@ final class AcceptedConnection {
     /// When the current incomplete frame began; nil if there is none, or if the node itself has paused reading.
     private var frameBegan: NIODeadline?
     /// Since when bytes have been buffered without a frame being completed, whether the client or the node is the cause.
-    private var holdsSince: NIODeadline?
+    private var buffersSince: NIODeadline?
     private var unsentBytes = 0
     private var undecryptedBytes = 0
 
@@ -36,35 +36,35 @@ final class AcceptedConnection {
     func greeted() -> Bool { registry.greeted(self) }
 
     /// Notes that data has arrived. `bytes`: buffered and not yet taken as frames. `hasAdvanced`: at least one frame was taken.
-    /// `isHeld`: the node has paused reading, so the client is not to blame for an incomplete frame.
-    func received(left bytes: Int, hasAdvanced: Bool, isHeld: Bool) {
+    /// `isPaused`: the node has paused reading, so the client is not to blame for an incomplete frame.
+    func received(left bytes: Int, hasAdvanced: Bool, isPaused: Bool) {
         isUsed = true
-        if bytes == 0 || isHeld {
+        if bytes == 0 || isPaused {
             frameBegan = nil
         } else if hasAdvanced || frameBegan == nil {
             frameBegan = registry.loop.now
         }
-        if hasAdvanced { holdsSince = registry.loop.now }
-        holds(received: bytes)
+        if hasAdvanced { buffersSince = registry.loop.now }
+        buffers(received: bytes)
     }
 
     /// Sets how many received bytes are buffered and not yet taken as frames.
-    func holds(received bytes: Int) {
+    func buffers(received bytes: Int) {
         guard bytes != receivedBytes, isOpen else { return }
-        if receivedBytes == 0 { holdsSince = registry.loop.now }
+        if receivedBytes == 0 { buffersSince = registry.loop.now }
         receivedBytes = bytes
         registry.changed(received: bytes + undecryptedBytes, of: number)
     }
 
     /// Sets how many received bytes TLS has not turned into data yet.
-    func holds(undecrypted bytes: Int) {
+    func buffers(undecrypted bytes: Int) {
         guard bytes != undecryptedBytes, isOpen else { return }
         undecryptedBytes = bytes
         registry.changed(received: receivedBytes + bytes, of: number)
     }
 
     /// Sets how many bytes of answers the client has yet to read.
-    func holds(unsent bytes: Int) {
+    func buffers(unsent bytes: Int) {
         guard bytes != unsentBytes, isOpen else { return }
         unsentBytes = bytes
         registry.changed(unsent: bytes, of: number)
@@ -86,7 +86,7 @@ final class AcceptedConnection {
     /// Buffered bytes times how long they have been buffered, in byte-milliseconds. By this measure a client that steadily sends
     /// a large request weighs less than one that holds back the rest of a smaller one.
     func byteTime(at now: NIODeadline) -> Int {
-        let age = holdsSince.map { Int((now - $0).nanoseconds / 1_000_000) } ?? 0
+        let age = buffersSince.map { Int((now - $0).nanoseconds / 1_000_000) } ?? 0
         return receivedBytes * max(1, age) + undecryptedBytes
     }
 

@@ -146,7 +146,7 @@ final class ConnectionRegistry: @unchecked Sendable {
         table.limits = Self.limits(budgets, descriptorLimit - table.relays, others)
         let now = loop.now
         let limit = TimeAmount.milliseconds(Int64(budgets[.frameTime]))
-        for number in Array(received.holders) where open[number]?.isLate(at: now, after: limit) == true {
+        for number in Array(received.connections) where open[number]?.isLate(at: now, after: limit) == true {
             shed(number, for: .frameTime)
         }
     }

@@ -54,13 +54,15 @@ final class BackupServer: @unchecked Sendable {
         self.folder = folder
         self.version = version
         self.reserve = reserve
-        (self.details, self.logger, self.reply) = (details, logger, reply)
+        self.details = details
+        self.logger = logger
+        self.reply = reply
         borrower = DetailsBorrower(ask: ask)
         lastStored = (try? PosixDisk(path: folder, access: .reader)).map { LastBackup.read(on: $0) } ?? 0
     }
 
     /// Whether the log and large details must be kept now. Otherwise a slow backup of a busy node would never finish.
-    var holdsLog: Bool { backups.values.contains { $0.hasSpace && .now() - $0.lastAsked < Self.silence } }
+    var needsLog: Bool { backups.values.contains { $0.hasSpace && .now() - $0.lastAsked < Self.silence } }
 
     var reading: BudgetReading {
         BudgetReading(
@@ -132,7 +134,10 @@ final class BackupServer: @unchecked Sendable {
         } else {
             if let earlier = backup.waiter { reply(earlier, .backup([])) }
             // Only progress counts as a sign of life, since only then is the free space checked.
-            (backup.offset, backup.piece, backup.waiter, backup.lastAsked) = (offset, nil, client, .now())
+            backup.offset = offset
+            backup.piece = nil
+            backup.waiter = client
+            backup.lastAsked = .now()
         }
         backups[id] = backup
         if isNext { work(on: id) { try $0.open?.source.read(maxBytes: min(maxBytes, BackupStep.maxPieceBytes)) ?? [] } }
@@ -152,7 +157,8 @@ final class BackupServer: @unchecked Sendable {
 
     private func produced(_ piece: Result<[UInt8], JobboardError>, _ id: UInt64, hasSpace: Bool) {
         guard var backup = backups[id] else { return }
-        (backup.piece, backup.hasSpace) = (piece, hasSpace)
+        backup.piece = piece
+        backup.hasSpace = hasSpace
         let waiter = backup.waiter.take()
         backups[id] = backup
         switch piece {

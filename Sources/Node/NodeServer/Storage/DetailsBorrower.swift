@@ -7,7 +7,7 @@ import Synchronization
 /// Lets the backups' queue wait for details from the engine, one batch at a time.
 final class DetailsBorrower: Sendable {
     private struct State {
-        /// Of the last question.
+        /// The number of the last question.
         var number: UInt64 = 0
         var loan: DetailsLoan?
         var isStopped = false
@@ -23,7 +23,8 @@ final class DetailsBorrower: Sendable {
 
     func borrow(_ references: [DetailsReference]) throws(EventLogError) -> DetailsLoan {
         state.withLock { state in
-            (state.number, state.loan) = (state.number + 1, nil)
+            state.number = state.number + 1
+            state.loan = nil
             if !state.isStopped { ask(.details(.wantedForBackup(state.number, references))) }
         }
         let deadline = DispatchTime.now() + Self.timeout

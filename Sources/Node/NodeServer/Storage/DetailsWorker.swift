@@ -28,7 +28,9 @@ final class DetailsWorker: @unchecked Sendable {
         } catch {
             throw NodeError(.usage, "data folder: \(error.description)")
         }
-        (self.service, self.report, self.failed) = (service, report, failed)
+        self.service = service
+        self.report = report
+        self.failed = failed
     }
 
     func carryOut(_ work: DetailsWork) {

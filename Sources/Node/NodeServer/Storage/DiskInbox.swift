@@ -78,7 +78,8 @@ final class DiskInbox: @unchecked Sendable {
     /// Blocks until the thread has done its work and ended.
     func stop() {
         condition.withLock {
-            (isStopped, isWaiting) = (true, false)
+            isStopped = true
+            isWaiting = false
             condition.broadcast()
             condition.wait { hasEnded }
         }
@@ -87,7 +88,8 @@ final class DiskInbox: @unchecked Sendable {
     /// The thread has ended.
     func end() {
         condition.withLock {
-            (isStopped, hasEnded) = (true, true)
+            isStopped = true
+            hasEnded = true
             condition.broadcast()
         }
     }

@@ -72,7 +72,10 @@ extension DiskWorker {
 
     /// The replica orders a probe only when no write is pending, so reporting it says nothing of other writes.
     func probe(_ number: UInt64) {
-        guard (try? log.probeDisk()) != nil else { return checks.failedProbe = number }
+        guard (try? log.probeDisk()) != nil else {
+            checks.failedProbe = number
+            return
+        }
         listener.report(.persisted(upTo: number))
     }
 

@@ -40,7 +40,7 @@ final class DiskWorker: @unchecked Sendable {
         case expectGrowth(Bool)
         /// Durably note the last opening of a peer's data folder that this node has seen.
         case meet(NodeID, OpeningMark)
-        /// The same for a peer's folder that has grown older while it was open.
+        /// Durably note that a peer's folder has grown older while it was open.
         case meetGrown(NodeID, OpeningMark)
         case raise(to: DataFormat)
         /// Periodic work: scrubs, checks the free space, marks an idle log as durable, and reports the disk's figures.

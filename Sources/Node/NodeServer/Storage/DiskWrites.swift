@@ -12,7 +12,7 @@ struct DiskWrites {
 
     /// The moving average of the writes' times, in nanoseconds.
     private var average: UInt64 = 0
-    /// Until then the disk counts as slow.
+    /// Until this time the disk counts as slow.
     private var slowUntil: UInt64 = 0
 
     init(lastIndex: LogIndex) {

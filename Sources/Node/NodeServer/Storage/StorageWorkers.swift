@@ -6,13 +6,13 @@ import NodeEngine
 import PeerProtocol
 import WireFormat
 
-/// The threads that use a running node's data folder: for the log, its snapshots, its event journal, large details,
+/// The threads that use a running node's data folder: for the log, its snapshots, its archive, large details,
 /// and backups.
 struct StorageWorkers {
     let disk: DiskWorker
     let snapshots: SnapshotWorker
-    /// Nil if the node keeps no journal.
-    let journal: JournalWorker?
+    /// Nil if the node keeps no archive.
+    let archive: ArchiveWorker?
     private let details: DetailsWorker
     private let backups: BackupServer
     let generation: UInt64
@@ -28,15 +28,16 @@ struct StorageWorkers {
     private var memory = MemoryReturn()
 
     init(
-        disk: DiskWorker, snapshots: SnapshotWorker, journal: JournalWorker? = nil, details: DetailsWorker,
+        disk: DiskWorker, snapshots: SnapshotWorker, archive: ArchiveWorker? = nil, details: DetailsWorker,
         backups: BackupServer, settings: EngineSettings
     ) {
         self.disk = disk
         self.snapshots = snapshots
-        self.journal = journal
+        self.archive = archive
         self.details = details
         self.backups = backups
-        (generation, format) = (disk.log.generation, disk.log.format)
+        generation = disk.log.generation
+        format = disk.log.format
         combinedCandidates = settings.combinedCandidates
     }
 
@@ -59,8 +60,8 @@ struct StorageWorkers {
             if queues.questions.take() { snapshots.answer(question, to: peer) { queues.questions.giveBack() } }
         case .takeSnapshot(let state, let last): snapshots.take(state.forSaving, upTo: last)
         case .computeDigest(let state): snapshots.computeDigest(of: state)
-        case .journal(let work): journal?.carryOut(work)
-        case .details(.tend(var orders)) where backups.holdsLog:
+        case .archive(let work): archive?.carryOut(work)
+        case .details(.tend(var orders)) where backups.needsLog:
             orders.collectsThrough = nil
             details.carryOut(.tend(orders))
         case .details(.lend(let loan)): backups.borrower.take(loan)
@@ -73,7 +74,7 @@ struct StorageWorkers {
         case .combine(let block, let copies):
             work.append(.combine(block, copies, candidates: combinedCandidates))
         case .release(let index):
-            releasable = backups.holdsLog ? max(index, releasable ?? 0) : nil
+            releasable = backups.needsLog ? max(index, releasable ?? 0) : nil
             if releasable == nil { work.append(.release(through: index)) }
             // A backup keeps its snapshot open, so that can go.
             snapshots.removeOlder(than: index)
@@ -87,7 +88,7 @@ struct StorageWorkers {
     /// To be called five times a second.
     mutating func tendBackups() {
         backups.tick()
-        if releasable != nil, !backups.holdsLog, let index = releasable.take() { disk.add([.release(through: index)]) }
+        if releasable != nil, !backups.needsLog, let index = releasable.take() { disk.add([.release(through: index)]) }
     }
 
     /// To be called on each tick, since posts are refused only once the disk has failed to hold the room for them.
@@ -99,15 +100,17 @@ struct StorageWorkers {
 
     /// To be called once a second.
     mutating func tendMemory(stateBytes: Int) {
-        if memory.isDue(stateBytes: stateBytes, isHeld: snapshots.isWriting) { snapshots.returnFreedMemory() }
+        if memory.isDue(stateBytes: stateBytes, isSnapshotting: snapshots.isWriting) { snapshots.returnFreedMemory() }
     }
 
     /// Adds what the workers know.
     func complete(_ status: inout NodeStatus) {
-        status.budgets += disk.queues.readings + (journal?.readings ?? []) + [backups.reading]
-        for part in journal?.shortParts ?? [] { status.archive[part].isShort = true }
-        (status.generation, status.lastBackup) = (generation, backups.lastStored)
-        (status.formats.version, status.formats.folder) = (backups.version, format.rawValue)
+        status.budgets += disk.queues.readings + (archive?.readings ?? []) + [backups.reading]
+        for part in archive?.shortParts ?? [] { status.archive[part].isShort = true }
+        status.generation = generation
+        status.lastBackup = backups.lastStored
+        status.formats.version = backups.version
+        status.formats.folder = format.rawValue
     }
 
     var hasWork: Bool { !work.isEmpty }
@@ -127,11 +130,14 @@ struct StorageWorkers {
     /// since the disk does not answer.
     func stop(within time: DispatchTimeInterval) async -> Bool {
         backups.stop()
-        let (disk, snapshots, journal, details) = (disk, snapshots, journal, details)
+        let disk = disk
+        let snapshots = snapshots
+        let archive = archive
+        let details = details
         return await BlockingWork.ends(within: time) {
             disk.stop()
             snapshots.stop()
-            journal?.stop()
+            archive?.stop()
             details.stop()
         }
     }

@@ -14,7 +14,7 @@ struct WriteTimes {
         if latest.count > 1000 { latest.removeFirst() }
     }
 
-    /// Of the latest ones, in microseconds; 0 if there are none.
+    /// The 99th percentile of the latest write times, in microseconds; 0 if there are none.
     var p99: UInt64 {
         let sorted = latest.sorted()
         return sorted.isEmpty ? 0 : sorted[(sorted.count - 1) * 99 / 100]

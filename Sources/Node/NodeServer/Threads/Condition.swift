@@ -36,7 +36,7 @@ final class Condition: @unchecked Sendable {
         while !isMet() { pthread_cond_wait(variable, mutex) }
     }
 
-    /// The same, but gives up after a time.
+    /// Waits until `isMet` is true or the time has passed. Call it with the lock held.
     func wait(atMost seconds: Double, until isMet: () -> Bool) {
         var deadline = timespec()
         clock_gettime(CLOCK_MONOTONIC, &deadline)

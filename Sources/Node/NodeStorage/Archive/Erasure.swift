@@ -44,7 +44,8 @@ struct Erasure {
 
     /// Throws `transient` if descriptors or memory are short.
     init(on disk: any Disk) throws(EventLogError) {
-        (done, swept) = (try NotedPosition("finished-erased-", on: disk), try NotedPosition("finished-swept-", on: disk))
+        done = try NotedPosition("finished-erased-", on: disk)
+        swept = try NotedPosition("finished-swept-", on: disk)
     }
 
     mutating func sweepAgain(from position: UInt64) throws(EventLogError) {
@@ -58,24 +59,27 @@ struct Erasure {
         checked = min(checked, position)
         if position < swept.value { try sweepAgain(from: position) }
         guard position < pass?.end ?? done.value else { return }
-        (pass, self.hasMarks) = (nil, true)
+        pass = nil
+        self.hasMarks = true
         if position < done.value { try done.set(position) }
     }
 
     /// The same before blocks from a peer are written.
     mutating func reopenForCopies(from position: UInt64) throws(EventLogError) {
-        (listed, pass) = (0, nil)
+        listed = 0
+        pass = nil
         try reopen(from: position, hasMarks: true)
     }
 }
 
-extension FinishedStore {
+extension StoredJobs {
     /// A pass takes the marks of at most this many blocks.
     private static let markedBlocks = 256
 
     var erasureProgress: ErasureProgress {
         var progress = ErasureProgress()
-        (progress.rewrittenBytes, progress.hasSurplus) = (files.rewrittenBytes, files.hasSurplus)
+        progress.rewrittenBytes = files.rewrittenBytes
+        progress.hasSurplus = files.hasSurplus
         progress.unreadFile = files.unreadFile
         guard erasure.isSwept, !files.isFilling, !files.hasDamage else { return progress }
         let marked =
@@ -98,7 +102,7 @@ extension FinishedStore {
         if erasure.pass == nil, let hidden { erasure.pass = try beginPass(hidden) }
         // After an error the pass begins again, in its own time.
         guard var pass = erasure.pass.take() else { return false }
-        let hashes = Set(pass.marks.keys.map(\.journalHash)).sorted()
+        let hashes = Set(pass.marks.keys.map(\.indexHash)).sorted()
         if !hashes.isEmpty, let (found, file) = try files.positions(of: hashes, inFileFrom: pass.cursor),
             file.lowerBound < pass.end || pass.listed != nil
         {
@@ -131,20 +135,21 @@ extension FinishedStore {
     /// Clears the next file of jobs that are deleted without a mark. Returns false if no file can have any.
     private func sweep(_ hidden: HiddenJobs) throws(EventLogError) -> Bool {
         let end = hidden.end
-        func mayHaveHidden(_ block: JournalBlock) -> Bool { Int64(block.time) <= end.time || block.first < end.position }
+        func mayHaveHidden(_ block: ArchiveBlock) -> Bool { Int64(block.time) <= end.time || block.first < end.position }
         if let first = pending.first, first.job.lastModified.milliseconds <= end.time || positions.lowerBound < end.position {
             flush()
         }
         erasure.isSwept = true
         guard end.time > 0 || end.position > 0, let file = files.file(from: erasure.swept.value) else { return false }
-        var (blocks, next) = ([UInt64](), max(file.lowerBound, erasure.swept.value))
+        var blocks = [UInt64]()
+        var next = max(file.lowerBound, erasure.swept.value)
         while next < file.upperBound {
             guard let block = try files.block(at: next), mayHaveHidden(block) else { break }
             blocks.append(next)
             next = block.end
         }
         // A damaged block is swept when its replacement has arrived.
-        erasure.isSwept = blocks.isEmpty && files.held.contains(next)
+        erasure.isSwept = blocks.isEmpty && files.readable.contains(next)
         guard !blocks.isEmpty else { return false }
         let isHidden = hidden.test()
         try rewrite(file, at: blocks) { $0.fate == .complete && isHidden($0.job) }
@@ -153,14 +158,16 @@ extension FinishedStore {
     }
 
     private func collectMarks() throws(EventLogError) -> Erasure.Pass {
-        var (pass, blocks) = (Erasure.Pass(end: erasure.done.value, written: files.firstUnwritten ?? positions.lowerBound), 0)
+        var pass = Erasure.Pass(end: erasure.done.value, written: files.firstUnwritten ?? positions.lowerBound)
+        var blocks = 0
         while let (found, file) = try files.positions(of: [Self.markHash], inFileFrom: pass.end) {
             for position in found where position >= pass.end {
                 guard let block = try files.block(at: position) else { continue }
                 for mark in block.finishedJobs ?? [] where mark.fate != .complete {
                     pass.add(mark.job.id, on: mark.job.board, before: mark.consumed)
                 }
-                (pass.end, blocks) = (block.end, blocks + 1)
+                pass.end = block.end
+                blocks = blocks + 1
                 pass.isPartial = blocks == Self.markedBlocks
                 if pass.isPartial { return pass }
             }
@@ -173,7 +180,8 @@ extension FinishedStore {
     private func rewrite(
         _ file: Range<UInt64>, at positions: [UInt64], without isHidden: (FinishedJob) -> Bool
     ) throws(EventLogError) {
-        var (affected, next) = (Set<UInt64>(), file.lowerBound)
+        var affected = Set<UInt64>()
+        var next = file.lowerBound
         for position in positions where position >= next {
             guard let block = try files.block(at: position) else { continue }
             if block.finishedJobs?.contains(where: isHidden) == true { affected.insert(block.first) }

@@ -25,7 +25,7 @@ struct EventErasure {
     init(on disk: any Disk) throws(EventLogError) { done = try NotedPosition("events-erased-", on: disk) }
 
     /// Unreadable bytes may have any text.
-    func progress(of files: EventJournal) -> UInt64 { files.isFilling || files.hasDamage || files.hasSurplus ? 0 : done.value }
+    func progress(of files: ArchiveFiles) -> UInt64 { files.isFilling || files.hasDamage || files.hasSurplus ? 0 : done.value }
 
     /// To be called before events are written from this position on. They may be purges, or have texts that count as erased.
     mutating func reopen(from position: UInt64) throws(EventLogError) {
@@ -34,7 +34,7 @@ struct EventErasure {
     }
 
     /// Goes on with the purges before a position. Returns true if more should follow at once.
-    mutating func erase(before target: UInt64, in files: EventJournal) throws(EventLogError) -> Bool {
+    mutating func erase(before target: UInt64, in files: ArchiveFiles) throws(EventLogError) -> Bool {
         // Blocks that wait in memory are not rewritten.
         let end = min(target, files.firstUnwritten ?? .max)
         // Damage is replaced or dropped first, since it may hide purges.
@@ -48,7 +48,8 @@ struct EventErasure {
                     try done.set(pass.positions.upperBound)
                     return true
                 }
-                (pass.isCollecting, pass.cursor) = (false, 0)
+                pass.isCollecting = false
+                pass.cursor = 0
                 continue
             }
             pass.cursor = block.upperBound
@@ -58,7 +59,7 @@ struct EventErasure {
             } else if pass.purged.erasing(events) != nil {
                 pass.cursor = files.file(from: block.lowerBound)?.upperBound ?? pass.cursor
                 try files.rewrite(fileWith: block.lowerBound) { [purged = pass.purged] block in
-                    block.events.flatMap { purged.erasing($0) }.map { JournalBlock($0) }
+                    block.events.flatMap { purged.erasing($0) }.map { ArchiveBlock($0) }
                 }
                 break
             }
@@ -69,13 +70,13 @@ struct EventErasure {
 
     /// The first readable block from a position on. Throws only `transient`.
     private static func next(
-        in files: EventJournal, from start: UInt64, before end: UInt64
+        in files: ArchiveFiles, from start: UInt64, before end: UInt64
     ) throws(EventLogError) -> (block: Range<UInt64>, events: [JobEvent])? {
         var position = start
         while let file = files.file(from: position), max(position, file.lowerBound) < end {
             position = max(position, file.lowerBound)
             guard let block = try files.block(at: position) else {
-                position = files.held.ranges.first { $0.lowerBound > position }?.lowerBound ?? end
+                position = files.readable.ranges.first { $0.lowerBound > position }?.lowerBound ?? end
                 continue
             }
             if let events = block.events { return (block.positions, events) }

@@ -8,7 +8,8 @@ struct NotedPosition {
 
     /// Throws `transient` if descriptors or memory are short.
     init(_ prefix: String, on disk: any Disk) throws(EventLogError) {
-        (self.prefix, self.disk) = (prefix, disk)
+        self.prefix = prefix
+        self.disk = disk
         do {
             let noted = try disk.list().compactMap { $0.hasPrefix(prefix) ? UInt64($0.dropFirst(prefix.count)) : nil }
             value = noted.min() ?? 0
@@ -20,7 +21,8 @@ struct NotedPosition {
 
     mutating func set(_ position: UInt64) throws(EventLogError) {
         guard position != value else { return }
-        let (old, new) = (prefix + "\(value)", prefix + "\(position)")
+        let old = prefix + "\(value)"
+        let new = prefix + "\(position)"
         value = position
         do throws(DiskError) {
             do throws(DiskError) { try disk.remove(old) } catch { if error.reason != .notFound { throw error } }

@@ -28,7 +28,8 @@ extension BackupDetails {
     package static func named(
         by snapshot: SnapshotFile, on disk: any Disk, mayLack: Bool, limits: BoardLimits = BoardLimits()
     ) throws(EventLogError) -> BackupDetails? {
-        let (keys, cluster) = (try NamedDetails.ifAny(in: snapshot, limits: limits)?.keys ?? [], snapshot.contents.cluster)
+        let keys = try NamedDetails.ifAny(in: snapshot, limits: limits)?.keys ?? []
+        let cluster = snapshot.contents.cluster
         guard !keys.isEmpty else { return nil }
         let catalog = try SharedCatalog(checking: disk, cluster: cluster)
         if !mayLack, case let count = keys.count(where: { catalog.copies(of: $0).isEmpty }), count > 0 {
@@ -41,7 +42,10 @@ extension BackupDetails {
         _ keys: [UInt64], in catalog: SharedCatalog, on disk: any Disk, cluster: UInt64, borrowed: BorrowedDetails? = nil
     ) {
         guard !keys.isEmpty else { return nil }
-        var (rest, bytes, lacking, borrowed) = (ArraySlice<UInt64>(), 0 as UInt64, 0, borrowed)
+        var rest = ArraySlice<UInt64>()
+        var bytes = 0 as UInt64
+        var lacking = 0
+        var borrowed = borrowed
         for key in keys {
             if let size = borrowed?.sizes[key] ?? catalog.copies(of: key).first?.recordBytes {
                 rest.append(key)

@@ -62,7 +62,8 @@ package struct BackupReplay {
         details: FolderOpener? = nil
     ) {
         self.details = RestoredDetails(settings, folder: details)
-        (self.limit, openArchive) = (limit, archive)
+        self.limit = limit
+        openArchive = archive
         decoder = SnapshotDecoder(
             limits: settings.limits, rememberedEvents: RestoredArchive.rememberedEvents, largest: settings.loadableBytes)
         state = AppliedState(limits: settings.limits)
@@ -155,7 +156,10 @@ package struct BackupReplay {
         switch limit {
         case .time(let time)? where entry.time > time: hasStopped = true
         case .position(let position)?:
-            if checkpoint == nil || recent.bytes > Self.checkpointBytes { (checkpoint, recent) = (state, ([], 0)) }
+            if checkpoint == nil || recent.bytes > Self.checkpointBytes {
+                checkpoint = state
+                recent = ([], 0)
+            }
             _ = try state.replay(entry, blockDecoder: Self.blocks)
             guard state.machine.lastPosition <= position else { return try stop(inside: entry, at: position) }
             recent.entries.append(entry)
@@ -171,7 +175,8 @@ package struct BackupReplay {
         state = checkpoint.take() ?? state
         for earlier in recent.entries { _ = try state.replay(earlier, blockDecoder: Self.blocks) }
         let calls = try AppliedState.commands(in: entry, blockDecoder: Self.blocks)
-        var (trial, count) = (state, 0)
+        var trial = state
+        var count = 0
         trial.begin(entry)
         guard trial.machine.lastPosition <= position else { return }
         for call in calls {

@@ -38,7 +38,8 @@ struct BorrowedDetails {
     }
 
     private static func takeBatch(from references: inout ArraySlice<DetailsReference>) -> [DetailsReference] {
-        var (batch, bytes) = ([DetailsReference](), 0)
+        var batch = [DetailsReference]()
+        var bytes = 0
         while bytes < batchBytes, let next = references.popFirst() {
             batch.append(next)
             bytes += Int(next.length)

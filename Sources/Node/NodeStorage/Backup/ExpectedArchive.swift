@@ -50,14 +50,15 @@ struct ExpectedArchive {
     func isRebuilt(_ part: ArchivePart) -> Bool { plans[part]?.wanted(before: rebuiltFrom[part] ?? 0).isEmpty ?? true }
 
     /// The positions before and after the files that the plan keeps, unless the node's own limits may have removed them.
-    func missing(of part: ArchivePart, in files: EventJournal) -> RangeSet<UInt64> {
+    func missing(of part: ArchivePart, in files: ArchiveFiles) -> RangeSet<UInt64> {
         guard let plan = plans[part], let own = limits(of: part) else { return RangeSet() }
-        let (span, now) = (files.span, log.last.time)
+        let span = files.span
+        let now = log.last.time
         var missing = plan.wanted(before: max(rebuiltFrom[part] ?? 0, span?.lowerBound ?? 0)).subtracting(plan.acknowledged)
         // The plan follows only the node that keeps its files longest.
         let expiresSooner = plan.limits.contains { $0.bytes > 0 && $0.age > own.age }
         guard let span else { return expiresSooner || now - min(now, snapshotTime) > own.age ? RangeSet() : missing }
-        let options = JournalOptions(maxBytes: own.bytes, maxAge: own.age)
+        let options = ArchiveOptions(maxBytes: own.bytes, maxAge: own.age)
         let start = expiresSooner || files.mayHaveDroppedFiles(under: options, at: now) ? 0 : span.lowerBound
         missing.remove(contentsOf: start..<span.upperBound)
         return missing

@@ -10,13 +10,17 @@ extension NewFolder {
         restoring backup: consuming BackupReplay.Contents, settings: EngineSettings, voters: [UInt64], generation: Generation
     ) {
         guard generation.number > max(backup.header.generation, backup.state.machine.highestCounter) else { return nil }
-        let (term, index) = (backup.header.last.term + 1, backup.restoredIndex)
-        var (state, archive, hasDetails) = (backup.state, backup.archive, backup.hasDetails)
+        let term = backup.header.last.term + 1
+        let index = backup.restoredIndex
+        var state = backup.state
+        let archive = backup.archive
+        let hasDetails = backup.hasDetails
         state.beginGeneration(generation.number, at: index, archivedFrom: archive.mapValues(\.first))
         self.init(
             state, term: term, origin: Digest(high: generation.number, low: 0),
             membership: Membership(voters: voters, generation: generation.number), settings: settings)
-        (hasArchive, self.hasDetails) = (!archive.isEmpty, hasDetails)
+        hasArchive = !archive.isEmpty
+        self.hasDetails = hasDetails
     }
 }
 

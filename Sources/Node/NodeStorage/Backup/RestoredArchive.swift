@@ -19,49 +19,53 @@ package struct RestoredArchive {
         package var tooOld = RangeSet<UInt64>()
     }
 
-    /// Enough for those that no journal had when the backup was taken.
+    /// Enough for those that no archive had when the backup was taken.
     static let rememberedEvents = 1024
 
     /// Nil if the backup is only verified.
-    private let service: JournalService?
+    private let service: ArchiveService?
     private let disk: (any Disk)?
     /// Where the replay begins.
     private var starts: [ArchivePart: UInt64] = [:]
-    private var held: [ArchivePart: RangeSet<UInt64>] = [:]
+    private var readable: [ArchivePart: RangeSet<UInt64>] = [:]
     /// In Unix milliseconds.
     private var now: UInt64 = 0
     /// Nil unless the replay has a limit.
     var erased: ErasedJobs?
 
     /// Writes nothing.
-    package init() { (service, disk) = (nil, nil) }
+    package init() {
+        service = nil
+        disk = nil
+    }
 
-    /// Writes a marked folder that has no journal. The node applies its limits of free space when it starts. `now`: in Unix
+    /// Writes a marked folder that has no archive. The node applies its limits of free space when it starts. `now`: in Unix
     /// milliseconds, to tell what is too old.
     package init(
-        on disk: any Disk, cluster: String, options: JournalOptions, finished: JournalOptions?, now: UInt64 = 0
+        on disk: any Disk, cluster: String, options: ArchiveOptions, finished: ArchiveOptions?, now: UInt64 = 0
     ) throws(EventLogError) {
-        (service, self.disk) = (try JournalService(on: disk, cluster: cluster, options: options, finished: finished), disk)
+        service = try ArchiveService(on: disk, cluster: cluster, options: options, finished: finished)
+        self.disk = disk
         self.now = now
         service?.beginArchive()
     }
 
     /// Takes what has happened since the last call. The first call is with the snapshot's state.
     mutating func record(_ state: inout AppliedState) throws(EventLogError) {
-        if starts.isEmpty { starts = [.events: state.history.firstPosition, .finished: state.history.nextPosition] }
+        if starts.isEmpty { starts = [.events: state.recentEvents.firstPosition, .finished: state.recentEvents.nextPosition] }
         erased?.noteRestored(state.machine.finished ?? [])
         if let service { state.record(in: service) }
         try check()
     }
 
     /// Takes a block of the backup. The replay has ended.
-    mutating func add(_ block: JournalBlock, of part: ArchivePart, restoring machine: BoardMachine) throws(EventLogError) {
+    mutating func add(_ block: ArchiveBlock, of part: ArchivePart, restoring machine: BoardMachine) throws(EventLogError) {
         if part == .finished, service?.finished != nil { erased?.note(block.finishedJobs ?? [], restoring: machine) }
         guard let end = starts[part], block.first < end else { return }
         guard let block = block.end <= end ? block : block.trimmed(to: block.first..<end, as: part) else {
             throw EventLogError(.damaged, "a block of the backup's archive can't be decoded")
         }
-        held[part, default: RangeSet()].insert(contentsOf: block.first..<block.end)
+        readable[part, default: RangeSet()].insert(contentsOf: block.first..<block.end)
         guard let files = service?.files(of: part), block.first >= files.retired else { return }
         try files.fill(block, before: end)
     }
@@ -79,23 +83,25 @@ package struct RestoredArchive {
     func finish(_ state: AppliedState, isFromFolder: Bool) throws(EventLogError) -> [ArchivePart: Part] {
         var parts: [ArchivePart: Part] = [:]
         for (part, start) in starts {
-            let held = held[part] ?? RangeSet()
-            var first = held.ranges.first?.lowerBound ?? start
+            let readable = readable[part] ?? RangeSet()
+            var first = readable.ranges.first?.lowerBound ?? start
             let recorded = state.machine.archive[part] ?? ArchivePlan()
             var plan = recorded
-            if !isFromFolder, plan.isKept { first = plan.kept(before: start).subtracting(held).ranges.last?.upperBound ?? first }
+            if !isFromFolder, plan.isKept {
+                first = plan.kept(before: start).subtracting(readable).ranges.last?.upperBound ?? first
+            }
             if !isFromFolder || !plan.isKept { plan.begin(at: first) }
-            let missing = plan.kept(before: start).subtracting(held)
+            let missing = plan.kept(before: start).subtracting(readable)
             var restored = Part(first: first, missing: missing.size, gaps: missing)
             // Otherwise only retention has moved on while the backup was taken.
-            if !isFromFolder, recorded.isKept, erased != nil || (held.ranges.first?.lowerBound ?? first) < first {
+            if !isFromFolder, recorded.isKept, erased != nil || (readable.ranges.first?.lowerBound ?? first) < first {
                 restored.gaps.formUnion(recorded.kept(before: first))
             }
-            restored.lost = recorded.lost.intersection(RangeSet(0..<start)).subtracting(held)
+            restored.lost = recorded.lost.intersection(RangeSet(0..<start)).subtracting(readable)
             if let files = service?.files(of: part) {
                 try files.endFilling()
                 while try files.makeMissingIndex() {}
-                let all = plan.kept(before: state.history.nextPosition).subtracting(missing)
+                let all = plan.kept(before: state.recentEvents.nextPosition).subtracting(missing)
                 let cutoffs = files.cutoffs(at: now, lastEvent: UInt64(clamping: state.lastEventTime.milliseconds))
                 restored.tooOld = all.intersection(RangeSet(0..<cutoffs.age))
                 restored.tooLarge = all.intersection(RangeSet(0..<cutoffs.size))
@@ -103,7 +109,7 @@ package struct RestoredArchive {
             parts[part] = restored
         }
         try check()
-        do { try disk?.sync(journalFiles: service?.takeUnsynced() ?? []) } catch { throw EventLogError(error) }
+        do { try disk?.sync(archiveFiles: service?.takeUnsynced() ?? []) } catch { throw EventLogError(error) }
         // A block that could not be appended is only in memory, and the sync has tried it again.
         try check()
         return parts
@@ -119,5 +125,7 @@ package struct RestoredArchive {
 }
 
 extension AppliedState {
-    fileprivate var lastEventTime: JobTimestamp { history.count > 0 ? history[history.nextPosition - 1].time : machine.now }
+    fileprivate var lastEventTime: JobTimestamp {
+        recentEvents.count > 0 ? recentEvents[recentEvents.nextPosition - 1].time : machine.now
+    }
 }

@@ -12,7 +12,8 @@ struct RestoredDetails {
         private(set) var writer: DetailsWriter?
 
         init(_ settings: EngineSettings, open: @escaping BackupReplay.FolderOpener) {
-            (self.settings, self.open) = (settings, open)
+            self.settings = settings
+            self.open = open
         }
 
         var hasFiles: Bool { writer != nil }

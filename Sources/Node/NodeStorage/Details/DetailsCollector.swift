@@ -20,16 +20,21 @@ struct DetailsCollector {
     init(on disk: any Disk, cluster: UInt64, _ settings: EngineSettings) {
         self.disk = disk
         snapshots = SnapshotStore(on: disk, cluster: cluster, chunkBytes: SnapshotContents.usualChunkBytes)
-        (limits, self.settings) = (settings.limits, settings.details)
+        limits = settings.limits
+        self.settings = settings.details
     }
 
     /// Does at most one file's worth of copying.
     mutating func tend(_ writer: DetailsWriter, _ orders: DetailsOrders, _ progress: inout DetailsProgress) throws(EventLogError)
     {
-        guard !writer.catalog.files.isEmpty || writer.isBehind else { return progress.erasedThrough = orders.erasesThrough }
+        guard !writer.catalog.files.isEmpty || writer.isBehind else {
+            progress.erasedThrough = orders.erasesThrough
+            return
+        }
         if let position = orders.erasesThrough, position != erasure?.position {
             // A repair may have stored dead records since the last collection.
-            (erasure, oldest) = ((position, nil), (0, nil))
+            erasure = (position, nil)
+            oldest = (0, nil)
         }
         guard let position = orders.collectsThrough else { return }
         let isCollected = try collect(with: writer, through: position, from: orders.logBase)
@@ -78,7 +83,10 @@ struct DetailsCollector {
         // Files that get dead records later are left alone, or a busy node would never finish.
         let files = erasure?.files?.filter(tainted.contains) ?? tainted
         erasure?.files = files
-        guard let first = files.first else { return progress.erasedThrough = erasure?.position }
+        guard let first = files.first else {
+            progress.erasedThrough = erasure?.position
+            return
+        }
         try writer.evacuate([first])
         progress.hasMore = true
     }

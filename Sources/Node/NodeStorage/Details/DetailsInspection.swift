@@ -22,7 +22,8 @@ package struct DetailsInspection: Sendable {
         }
         var faults: [String] = []
         let catalog = try SharedCatalog(checking: disk, cluster: cluster) { faults.append($0) }
-        (files, self.faults) = (catalog.files.count, faults)
+        files = catalog.files.count
+        self.faults = faults
         (records, bytes) = catalog.with { ($0.catalog.count, $0.catalog.bytes) }
         // A running node that has moved on to later snapshots has rightly removed some.
         let isCurrent = try named.map { named throws(EventLogError) in try snapshots.indexes().contains(named.index) }

@@ -16,7 +16,9 @@ struct DetailsScrubber {
     private var credit: (bytes: UInt64, at: UInt64?) = (0, nil)
 
     init(on disk: any Disk, cluster: UInt64, _ settings: DetailsSettings) {
-        (self.disk, self.cluster, leastRate) = (disk, cluster, settings.scrubRate)
+        self.disk = disk
+        self.cluster = cluster
+        leastRate = settings.scrubRate
     }
 
     /// Checks at most one file. Returns whether another one is urgent.
@@ -27,11 +29,11 @@ struct DetailsScrubber {
             try check(number, in: catalog)
             return catalog.with { !$0.unchecked.isEmpty }
         }
-        let (rate, elapsed) = (
-            max(leastRate, catalog.with(\.catalog.bytes) / Self.week + 1), orders.now - (credit.at ?? orders.now)
-        )
+        let rate = max(leastRate, catalog.with(\.catalog.bytes) / Self.week + 1)
+        let elapsed = orders.now - (credit.at ?? orders.now)
         credit = (credit.bytes + rate * min(elapsed, 60_000), orders.now)
-        let (files, damaged) = (catalog.files.filter(\.isClosed), catalog.with(\.damaged))
+        let files = catalog.files.filter(\.isClosed)
+        let damaged = catalog.with(\.damaged)
         // A node that restarts often must not always begin with the same file.
         if last.any == 0, !files.isEmpty { last.any = files[Int(orders.now % UInt64(files.count))].number }
         // A read error may pass, and an operator may put a file back. Every other turn goes to that hope.
@@ -51,13 +53,15 @@ struct DetailsScrubber {
 
     /// Makes the catalog agree with what can be read from the file.
     private func check(_ number: UInt32, in catalog: SharedCatalog) throws(EventLogError) {
-        var (intact, damage): (Set<DetailsCopy>, String?) = ([], nil)
+        var intact: Set<DetailsCopy> = []
+        var damage: String? = nil
         do throws(EventLogError) {
             func read() throws(EventLogError) -> DetailsFile {
                 try DetailsFile(number, on: disk, cluster: cluster, reading: .records)
             }
             let file = if let file = try? read() { file } else { try read() }
-            (intact, damage) = (Set(file.copies), file.damage)
+            intact = Set(file.copies)
+            damage = file.damage
         } catch {
             guard error.code != .transient else { throw error }
             damage = error.description

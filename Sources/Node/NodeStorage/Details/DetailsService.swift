@@ -17,7 +17,8 @@ package final class DetailsService: DetailsRecorder {
     /// The number of the last sync that has yet to work.
     private var wantedSync: UInt64?
     /// The open file has second copies, and nothing was stored since the last round of upkeep.
-    private var (hasOpenCopies, isIdle) = (false, false)
+    private var hasOpenCopies = false
+    private var isIdle = false
 
     package init(on disk: any Disk, settings: EngineSettings, reserve: DiskReserve? = nil) throws(EventLogError) {
         let cluster = BlockCodec.clusterTag(settings.cluster)
@@ -28,10 +29,13 @@ package final class DetailsService: DetailsRecorder {
 
     package var catalog: SharedCatalog { writer.catalog }
 
-    package func carryOut(_ work: DetailsWork) throws(EventLogError) -> [DetailsReport] {
-        var (new, answer): ([LargeDetails], DetailsReport?) = ([], nil)
+    package func carryOut(_ work: DetailsWork) throws(EventLogError) -> [DetailsWorkResult] {
+        var new: [LargeDetails] = []
+        var answer: DetailsWorkResult? = nil
         switch work {
-        case .store(let details): (new, isIdle) = (details, false)
+        case .store(let details):
+            new = details
+            isIdle = false
         case .storeCopies(let round, let details):
             answer = .storedCopies(round, count: 0)
             try tolerating { () throws(EventLogError) in
@@ -69,7 +73,8 @@ package final class DetailsService: DetailsRecorder {
     }
 
     private func tend(_ orders: DetailsOrders) throws(EventLogError) -> DetailsProgress {
-        var (progress, orders) = (DetailsProgress(), orders)
+        var progress = DetailsProgress()
+        var orders = orders
         writer.copies = orders.copies
         writer.disk.use = orders.isNeeded ? .neededDetails : .ordinary
         try tolerating { () throws(EventLogError) in try writer.write([]) }
@@ -78,7 +83,11 @@ package final class DetailsService: DetailsRecorder {
         if catalog.with({ $0.fault != nil || !$0.unchecked.isEmpty }) { orders.isLacking = true }
         try tolerating { () throws(EventLogError) in
             try collector.tend(writer, orders, &progress)
-            if try writer.pairNext() { return (hasOpenCopies, progress.hasMore) = (true, true) }
+            if try writer.pairNext() {
+                hasOpenCopies = true
+                progress.hasMore = true
+                return
+            }
             // While details keep coming, closing would leave many small files.
             guard exchange(&isIdle, with: true), hasOpenCopies else { return }
             try writer.close()

@@ -17,7 +17,7 @@ package final class DetailsSource {
     }
 
     /// Answers `DetailsWork.read`.
-    package func answer(_ number: UInt64, _ references: [DetailsReference], asStored: Bool) -> DetailsReport {
+    package func answer(_ number: UInt64, _ references: [DetailsReference], asStored: Bool) -> DetailsWorkResult {
         .read(number, try? details(references, asStored: asStored))
     }
 
@@ -54,7 +54,7 @@ package final class DetailsSource {
         }
     }
 
-    /// The same as a whole record.
+    /// The whole record of a key; nil if no file has it intact.
     func record(of key: UInt64) throws(EventLogError) -> DetailsRecord? { try first(of: key, reader.record) }
 
     /// Lets go of the files that were removed.

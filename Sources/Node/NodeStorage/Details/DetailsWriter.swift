@@ -36,7 +36,8 @@ final class DetailsWriter {
         // A replay gives it again what an earlier process has stored, which must not wait for space.
         for each in details { if catalog.copies(of: each.key).isEmpty { waiting.append(each) } else { stored.append(each.key) } }
         while !waiting.isEmpty {
-            var (bytes, seen) = (0, Set<UInt64>())
+            var bytes = 0
+            var seen = Set<UInt64>()
             let batch = waiting.prefix { exchange(&bytes, with: bytes + $0.bytes.count) < batchBytes }
             try append(
                 batch.filter { seen.insert($0.key).inserted && catalog.copies(of: $0.key).isEmpty }.map(DetailsRecord.init))
@@ -128,7 +129,7 @@ final class DetailsWriter {
         try store.remove(numbers)
     }
 
-    /// Those records of a file that have too few copies outside of `leaving`.
+    /// The records of a file that have too few copies outside of `leaving`.
     private func scarceRecords(in number: UInt32, leaving: [UInt32]) -> [DetailsCopy] {
         catalog.with { [copies] state in
             state.catalog.copies(inFile: number).filter { record in
@@ -142,7 +143,8 @@ final class DetailsWriter {
     /// Appends those records again. Returns whether there were any.
     private func copy(from number: UInt32, leaving: [UInt32]) throws(EventLogError) -> Bool {
         let keys: [UInt64] = scarceRecords(in: number, leaving: leaving).map(\.key)
-        var (batch, bytes) = ([DetailsRecord](), 0)
+        var batch = [DetailsRecord]()
+        var bytes = 0
         for key in keys {
             guard let record = try source.record(of: key) else { continue }
             batch.append(record)

@@ -25,7 +25,8 @@ struct NamedDetails: Sendable {
                 throw EventLogError(.damaged, "the snapshot up to entry \(file.contents.last.index) can't be read: \(error)")
             }
         }
-        (index, position) = (file.contents.last.index, decoder.outline.position)
+        index = file.contents.last.index
+        position = decoder.outline.position
         keys = (decoder.outline.references ?? []).map(\.key).sorted()
         visit(decoder.outline.references ?? [])
     }

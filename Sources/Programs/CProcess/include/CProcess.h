@@ -31,6 +31,9 @@ int jobboard_process_start(const struct jobboard_process *process, pid_t *pid);
 /// A descriptor that becomes readable when the process has ended; -1 if the system does not support this.
 int jobboard_process_descriptor(pid_t pid);
 
+/// Makes the calling process the parent of its descendants whose own parent has ended.
+void jobboard_adopt_orphans(void);
+
 /// Creates a pipe that other processes don't inherit, with the reading end first. Returns 0 or the error number.
 int jobboard_pipe(int ends[2]);
 

@@ -15,7 +15,8 @@ package struct ClientCredentials: Sendable {
         guard tokenFile == nil || caFile != nil else {
             throw CommandFailure.usage("a token is sent only over TLS; pass --tls-ca too, or a cluster file with \"tls\"")
         }
-        (tls, token) = (try caFile.map { try .init(caFile: $0) }, try tokenFile.map { try JobboardToken(file: $0) })
+        tls = try caFile.map { try .init(caFile: $0) }
+        token = try tokenFile.map { try JobboardToken(file: $0) }
         variables = ["JOBBOARD_TLS_CA": caFile, "JOBBOARD_TOKEN_FILE": tokenFile].compactMapValues { path in
             path.map { $0.hasPrefix("/") ? $0 : FileManager.default.currentDirectoryPath + "/" + $0 }
         }

@@ -114,7 +114,8 @@ package struct ClusterOptions: ParsableArguments {
         configuration.timeouts.call = timeout
         if inquiresEarly { configuration.host = .command }
         configuration.cluster = cluster.isEmpty ? nil : cluster
-        (configuration.tls, configuration.token) = (credentials.tls, credentials.token)
+        configuration.tls = credentials.tls
+        configuration.token = credentials.token
         configuration.onOtherCluster = { Console.warn("\($0) belongs to another cluster, and is not used") }
         return try JobboardClient(configuration, eventLoopGroup: eventLoopGroup)
     }

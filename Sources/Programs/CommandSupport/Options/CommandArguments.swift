@@ -35,9 +35,11 @@ struct CommandArguments {
     /// False if the parser's message is not about a value that can be rewritten.
     mutating func respell(after message: String) -> Bool {
         guard let refusal = ParserMessage.refusal(in: message) else { return false }
-        let (value, name) = (refusal.value, refusal.valueName)
+        let value = refusal.value
+        let name = refusal.valueName
         if name == "id", shortID == nil, let short = JobID.shortForm(value), let index = words.firstIndex(of: value) {
-            (words[index], shortID) = (Self.placeholder, short)
+            words[index] = Self.placeholder
+            shortID = short
             return true
         }
         guard ["number", "index", "bytes", "port"].contains(name), let number = Spelling.wholeNumber(value), "\(number)" != value,
@@ -58,7 +60,8 @@ struct CommandArguments {
 
     mutating func complete(_ job: Job) {
         guard let index = words.firstIndex(of: Self.placeholder) else { return }
-        (words[index], shortID) = (job.id.description, nil)
+        words[index] = job.id.description
+        shortID = nil
         words.insert("--board=\(job.board)", at: words.firstIndex(of: "--") ?? words.count)
     }
 }

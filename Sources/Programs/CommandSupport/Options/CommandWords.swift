@@ -26,7 +26,8 @@ package struct CommandWords {
     /// subcommand is left for `check` to refuse.
     package static func completed(_ arguments: [String], of program: any ParsableCommand.Type) -> [String] {
         let found = CommandWords(arguments, of: program)
-        let (configuration, rest) = (found.command.configuration, arguments.dropFirst(found.words.count))
+        let configuration = found.command.configuration
+        let rest = arguments.dropFirst(found.words.count)
         guard let standard = configuration.defaultSubcommand, let next = rest.first, !["-h", "--help", "help"].contains(next)
         else { return arguments }
         let names = configuration.subcommands.map { $0._commandName }

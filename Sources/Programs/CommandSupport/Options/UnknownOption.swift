@@ -23,7 +23,9 @@ struct UnknownOption {
         guard let known = (try? CommandDescription(of: words.command))?.arguments?.flatMap(\.longNames) else { return nil }
         let names = typed.prefix { $0 != "--" }.filter { $0.hasPrefix("--") }.map { String($0.dropFirst(2).prefix { $0 != "=" }) }
         guard let name = names.first(where: { !known.contains($0) }) else { return nil }
-        (self.name, command, self.typed) = (name, words.words, typed)
+        self.name = name
+        command = words.words
+        self.typed = typed
         meant = Self.synonyms[name]?.first(where: known.contains) ?? CommandWords.nearest(to: name, in: known)
     }
 

@@ -3,7 +3,8 @@ package import Logging
 package import NodeServer
 import Synchronization
 
-/// The process's standard output and standard error, unbuffered.
+/// The process's standard output and standard error, unbuffered. Texts come from jobs and other users, so control
+/// characters are escaped here: on standard error always, and on standard output for a terminal.
 package enum Console {
     package static let isOutputTerminal = isatty(STDOUT_FILENO) == 1
     package static let isErrorTerminal = isatty(STDERR_FILENO) == 1
@@ -18,7 +19,8 @@ package enum Console {
     /// Writes all bytes to standard output. If the reader has closed its end of the pipe, the process exits with 0, as is usual
     /// in a pipeline.
     package static func write(_ bytes: [UInt8]) throws(CommandFailure) {
-        let code = write(bytes, to: STDOUT_FILENO)
+        let safe = isOutputTerminal ? Array(String(decoding: bytes, as: UTF8.self).escapingUnseen.utf8) : bytes
+        let code = write(safe, to: STDOUT_FILENO)
         if code == EPIPE { exit(ExitStatus.ok.rawValue) }
         guard code == 0 else { throw .failed("standard output: \(String(cString: strerror(code)))") }
     }
@@ -44,7 +46,8 @@ package enum Console {
     }
 
     /// Writes a line to standard error. Errors are ignored.
-    package static func note(_ line: String) {
+    package static func note(_ text: String) {
+        let line = text.escapingUnseen
         if let queue = queue.withLock({ $0 }) { return queue.add(line) }
         _ = write(Array((line + "\n").utf8), to: STDERR_FILENO)
     }
@@ -57,13 +60,13 @@ package enum Console {
     /// For what succeeds, but is probably not what the user meant.
     package static func warn(_ text: String) { report(printable("warning: \(text)"), .warning) }
 
-    /// Writes text to standard error without a newline.
+    /// Writes text to standard error as it is, with its control characters and without a newline.
     package static func noteRaw(_ text: String) {
         _ = write(Array(text.utf8), to: STDERR_FILENO)
     }
 
     /// Replaces control characters, line ends and invisible characters by spaces.
-    package static func printable(_ text: String) -> String { text.replacingUnseen(with: " ") }
+    package static func printable(_ text: String) -> String { text.replacingUnseen { _ in " " } }
 
     /// Writes all bytes. Returns 0, or the error number.
     package static func write(_ bytes: [UInt8], to file: Int32) -> Int32 {

@@ -67,14 +67,7 @@ package struct LineLogHandler: LogHandler {
         var safe = ""
         for scalar in line.unicodeScalars {
             guard safe.utf8.count < limit else { return safe + "…" }
-            guard scalar.isUnseen else {
-                safe.unicodeScalars.append(scalar)
-                continue
-            }
-            for unit in String(scalar).utf16 {
-                let digits = String(unit, radix: 16)
-                safe += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-            }
+            if scalar.isUnseen { safe += scalar.jsonEscape } else { safe.unicodeScalars.append(scalar) }
         }
         return safe
     }

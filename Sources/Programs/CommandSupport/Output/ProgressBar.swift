@@ -33,7 +33,7 @@ package struct ProgressBar {
         if let lastDrawn, now - lastDrawn < .milliseconds(100) { return }
         lastDrawn = now
         hasLine = true
-        Console.noteRaw("\r\u{1B}[K" + text())
+        Console.noteRaw("\r\u{1B}[K" + Console.printable(text()))
     }
 
     /// Removes the line, so that other text can be printed.

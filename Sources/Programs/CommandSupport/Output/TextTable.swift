@@ -127,6 +127,6 @@ package struct TextTable {
     /// Replaces control characters and invisible characters, and truncates the text to `widest`.
     package static func printable(_ text: String) -> String {
         let line = String(decoding: text.utf8.map { $0 == 0x0a ? 0x20 : $0 }, as: UTF8.self)
-        return TextWidth.cut(line.replacingUnseen(with: "\u{FFFD}"), to: widest)
+        return TextWidth.cut(line.replacingUnseen { _ in "\u{FFFD}" }, to: widest)
     }
 }

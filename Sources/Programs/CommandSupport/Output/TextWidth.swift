@@ -19,7 +19,8 @@ package enum TextWidth {
     /// Cuts a text that is wider than this, and marks the end with "…".
     package static func cut(_ text: String, to width: Int) -> String {
         guard columns(of: text) > width else { return text }
-        var (kept, used) = ("", 0)
+        var kept = ""
+        var used = 0
         for character in text {
             used += columns(of: character)
             guard used < width else { break }

@@ -26,7 +26,9 @@ package struct LineTail {
             switch (escape, byte) {
             case (_, 0x0a):
                 if Self.saysSomething(current) { complete = complete.suffix(Self.maxLines - 1) + [current] }
-                (current, escape, hasReturned) = ([], nil, false)
+                current = []
+                escape = nil
+                hasReturned = false
             case (_, 0x1b): escape = .begun
             case (.begun, UInt8(ascii: "[")): escape = .control
             case (.begun, UInt8(ascii: "]")): escape = .command
@@ -34,7 +36,10 @@ package struct LineTail {
             case (.some, _): break
             case (nil, 0x0d): hasReturned = true
             case (nil, _):
-                if hasReturned { (current, hasReturned) = ([], false) }
+                if hasReturned {
+                    current = []
+                    hasReturned = false
+                }
                 if current.count <= Self.longest { current.append(byte) }
             }
         }

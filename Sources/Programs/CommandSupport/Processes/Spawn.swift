@@ -109,6 +109,9 @@ package enum Spawn {
         return file >= 0 ? file : nil
     }
 
+    /// Makes this process the parent of its descendants whose own parent has ended.
+    package static func adoptOrphans() { jobboard_adopt_orphans() }
+
     /// The path of a program; nil if it does not exist or can't be run.
     package static func find(_ program: [UInt8]) -> [UInt8]? {
         guard !program.contains(UInt8(ascii: "/")) else { return isProgram(program) ? program : nil }

@@ -48,7 +48,8 @@ final class BackupCopy {
     ) async throws -> Copied {
         defer { progress.clear() }
         try output.startAgain()
-        (pipeline, self.archiveBytes) = (BackupPipeline(to: output), archiveBytes)
+        pipeline = BackupPipeline(to: output)
+        self.archiveBytes = archiveBytes
         do {
             try await copyState(from: read)
             if pipeline.header?.hasArchive == true {

@@ -16,7 +16,8 @@ struct BackupHistory: Sendable {
     /// Reads the start of a file. Nil if it has no intact header, and so can't be restored.
     static func read(_ path: String) throws(CommandFailure) -> BackupHistory? {
         let input = try BackupInput(path: path)
-        var (reader, origin) = (BackupReader(), BackupOrigin())
+        var reader = BackupReader()
+        var origin = BackupOrigin()
         while origin.mark == nil, case let piece = try input.read(maxBytes: 1 << 16), !piece.isEmpty {
             reader.add(piece)
             do throws(EventLogError) {
@@ -32,7 +33,8 @@ struct BackupHistory: Sendable {
     /// Throws unless this backup may take the name of that one. Returns false if that one must be kept all the same: a restored
     /// cluster needn't have all that its source had, and without a mark the clusters may be unrelated.
     func supersedes(_ earlier: BackupHistory, at path: String) throws(CommandFailure) -> Bool {
-        let (old, isSameGeneration) = (earlier.header, earlier.header.generation == header.generation)
+        let old = earlier.header
+        let isSameGeneration = earlier.header.generation == header.generation
         func refusal(_ what: String) -> CommandFailure {
             .usage("\(path) is a backup of \(what); to keep both, choose another name, or else remove that file")
         }
@@ -48,7 +50,8 @@ struct BackupHistory: Sendable {
     /// Throws if the path continues the dated names of another cluster that is called the same. A script would go on to delete
     /// those files, as they age. The new name may have a suffix that it loses once it is verified.
     func checkSeries(of path: String) throws(CommandFailure) {
-        let (folder, new) = (FileTrouble.parent(of: path), Self.pattern(path.split(separator: "/").last ?? ""))
+        let folder = FileTrouble.parent(of: path)
+        let new = Self.pattern(path.split(separator: "/").last ?? "")
         let series = ((try? PosixDisk(path: folder, access: .reader).list()) ?? []).filter { name in
             let old = Self.pattern(name[...])
             return old.count { $0 == nil } >= Self.dateDigits && new.starts(with: old)

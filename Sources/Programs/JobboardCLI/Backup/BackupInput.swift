@@ -16,7 +16,8 @@ final class BackupInput {
         file = path == "-" ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY)
         var status = stat()
         guard file >= 0, fstat(file, &status) == 0 else {
-            let (isMissing, message) = (errno == ENOENT, "\(name): \(FileTrouble.text(errno, at: path))")
+            let isMissing = errno == ENOENT
+            let message = "\(name): \(FileTrouble.text(errno, at: path))"
             throw isMissing ? CommandFailure(.notFound, code: "not_found", message) : .usage(message)
         }
         size = status.st_mode & S_IFMT == S_IFREG ? UInt64(status.st_size) : nil
@@ -51,10 +52,12 @@ final class BackupInput {
             if let size { try header.check(size: size) }
             guard header.hasArchive else { return (header, header.fileBytes) }
             // Only the end tells the size.
-            var (end, bytes) = ([UInt8](), UInt64(BackupHeader.byteCount))
+            var end = [UInt8]()
+            var bytes = UInt64(BackupHeader.byteCount)
             if size != nil { bytes = UInt64(clamping: lseek(file, -off_t(BackupArchive.endBytes), SEEK_END)) }
             while case let piece = try read(maxBytes: 1 << 20), !piece.isEmpty {
-                (end, bytes) = ((end + piece).suffix(BackupArchive.endBytes), bytes + UInt64(piece.count))
+                end = (end + piece).suffix(BackupArchive.endBytes)
+                bytes = bytes + UInt64(piece.count)
             }
             try BackupArchive.check(end: end, size: bytes)
             return (header, bytes)
@@ -69,7 +72,8 @@ final class BackupInput {
         var progress = ProgressBar()
         defer { progress.clear() }
         return try naming {
-            var (replay, done) = (BackupReplay(until: limit, settings: settings, archive: archive, details: details), 0 as UInt64)
+            var replay = BackupReplay(until: limit, settings: settings, archive: archive, details: details)
+            var done = 0 as UInt64
             while case let piece = try read(maxBytes: 1 << 20), !piece.isEmpty {
                 try replay.take(piece)
                 done += UInt64(piece.count)

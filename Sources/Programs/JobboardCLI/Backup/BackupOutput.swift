@@ -25,13 +25,15 @@ final class BackupOutput: @unchecked Sendable {
 
     init(path given: String) throws(CommandFailure) {
         name = given == "-" ? "standard output" : given
-        var (status, output) = (stat(), stat())
+        var status = stat()
+        var output = stat()
         let exists = given != "-" && stat(given, &status) == 0
         let isOutput =
             exists && fstat(STDOUT_FILENO, &output) == 0 && (status.st_dev, status.st_ino) == (output.st_dev, output.st_ino)
         if given == "-" || isOutput {
             guard !Console.isOutputTerminal else { throw .usage("a backup can't be written to a terminal; name a file") }
-            (file, isStandardOutput) = (dup(STDOUT_FILENO), true)
+            file = dup(STDOUT_FILENO)
+            isStandardOutput = true
         } else if exists, status.st_mode & S_IFMT != S_IFREG {
             file = open(given, O_WRONLY | O_CLOEXEC | O_NOCTTY)
         } else {

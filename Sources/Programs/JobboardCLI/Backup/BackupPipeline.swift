@@ -31,7 +31,8 @@ final class BackupPipeline {
     func awaitVerification() async throws {
         guard let verified = try await verifying?.value else { return }
         try await writing?.value
-        (verifying, header) = (nil, verified.header)
+        verifying = nil
+        header = verified.header
         if let header, let mark = verified.mark { try admit(header, mark: mark) }
         writing = Task { [output] in try output.write(verified.piece) }
     }

@@ -20,7 +20,9 @@ struct GenerationChoice {
     private(set) var above: UInt64?
 
     init(given: Generation?, above: UInt64?, for configuration: ClusterConfiguration, tokenFile: String?) throws(CommandFailure) {
-        (self.given, self.configuration, self.tokenFile) = (given, configuration, tokenFile)
+        self.given = given
+        self.configuration = configuration
+        self.tokenFile = tokenFile
         self.above = above
         guard given == nil || configuration.nodes.count > 1 else {
             throw .usage("--generation is only for the further nodes of one restore; a single node needs a new one")

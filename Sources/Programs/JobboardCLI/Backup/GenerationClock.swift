@@ -5,7 +5,8 @@ import EventLog
 struct GenerationClock {
     /// A difference of up to this much is waited out, since machines' clocks differ a little.
     static let tolerance: UInt64 = 60
-    private static let (hour, day): (UInt64, UInt64) = (3600, 86_400)
+    private static let hour: UInt64 = 3600
+    private static let day: UInt64 = 86_400
 
     /// How far the backup's numbers were ahead of the clock when it was taken, and a margin. Adding it keeps generations rising
     /// as fast as the clock, so each is above those of earlier restores of this backup, and above what they have handed out.

@@ -82,7 +82,8 @@ struct LiveBackup {
     private func read(from address: String, covering confirmed: NodeStatus, into copy: BackupCopy)
         async throws -> BackupCopy.Copied
     {
-        let (source, id) = (try client.pinned(to: address), UInt64.random(in: .min ... .max))
+        let source = try client.pinned(to: address)
+        let id = UInt64.random(in: .min ... .max)
         let result: Result<BackupCopy.Copied, any Error>
         do {
             try await source.backup(.start(id: id, covering: confirmed.applied, fromOldest: fromOldest, withArchive: withArchive))

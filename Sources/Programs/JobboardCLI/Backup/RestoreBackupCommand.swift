@@ -109,7 +109,8 @@ struct RestoreBackupCommand: AsyncParsableCommand {
         defer { folder.end() }
         var choice = try GenerationChoice(
             given: generation.map(Generation.init), above: above, for: configuration, tokenFile: tokenFile)
-        let (settings, voters) = (configuration.engineSettings(), try configuration.founders())
+        let settings = configuration.engineSettings()
+        let voters = try configuration.founders()
         var backup = try BackupInput(path: file).replay(until: until?.limit, settings: settings) {
             [noArchive] () throws(EventLogError) in
             noArchive ? nil : try folder.beginArchive(for: configuration)
@@ -125,7 +126,9 @@ struct RestoreBackupCommand: AsyncParsableCommand {
             throw CommandFailure.usage(
                 "generation \(chosen.number) has already served from \(used); restore all nodes again, with a new one")
         }
-        let (entry, position, jobs) = (backup.state.index, backup.state.machine.lastPosition, BackupText.jobs(in: backup.state))
+        let entry = backup.state.index
+        let position = backup.state.machine.lastPosition
+        let jobs = BackupText.jobs(in: backup.state)
         let cancelled = backup.state.machine.bulkOperations.filter { $0.state == .running }.map(\.id)
         guard let cluster = NewFolder(restoring: backup, settings: settings, voters: voters, generation: chosen) else {
             throw CommandFailure.usage("generation \(chosen.number) is not above the backup's fences and positions")
@@ -158,7 +161,8 @@ struct RestoreBackupCommand: AsyncParsableCommand {
     /// Applies `--log-time`, and returns its time. Without the option, warns if it seems to be needed: the clock that is wrong
     /// may as well be this machine's.
     private func rewind(_ state: inout AppliedState) throws -> JobTimestamp? {
-        let (now, old) = (JobTimestamp.now, state.machine.now)
+        let now = JobTimestamp.now
+        let old = state.machine.now
         guard let logTime else {
             guard old > now.adding(milliseconds: Int64(GenerationClock.tolerance) * 1000) else { return nil }
             let lead = ClockStatus.length(UInt64(old.milliseconds - now.milliseconds))

@@ -30,7 +30,7 @@ enum RestoreCost {
 
     /// `plan`: the old cluster's. `options`: the new node's; nil if it doesn't keep the part.
     static func warnings(
-        for restored: RestoredArchive.Part, _ part: ArchivePart, plan: ArchivePlan?, options: JournalOptions?
+        for restored: RestoredArchive.Part, _ part: ArchivePart, plan: ArchivePlan?, options: ArchiveOptions?
     ) -> [String] {
         func those(_ positions: RangeSet<UInt64>) -> String { "the \(part.contents) of \(positions.asPositions)" }
         var lines: [String] = []

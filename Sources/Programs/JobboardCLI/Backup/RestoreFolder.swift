@@ -10,7 +10,8 @@ import NodeStorage
 final class RestoreFolder {
     let path: String
     /// The folder and those of its parents that the restore has made, and the status of the nearest one that existed.
-    private var (created, owner) = ([String](), stat())
+    private var created = [String]()
+    private var owner = stat()
     /// Holds the lock.
     private var disk: PosixDisk?
     /// It was empty before the archive or large details were written, and nothing else has been since.
@@ -83,7 +84,7 @@ final class RestoreFolder {
                 hasOnlyArchive = (try? RestoreMarker.refuse(on: disk)) != nil
                 try RestoreMarker.set(on: disk)
             }
-            return try PosixDisk(path: path, access: .journal)
+            return try PosixDisk(path: path, access: .selfChecking)
         } catch {
             throw EventLogError(.disk, "data folder: \((error as? CommandFailure)?.message ?? "\(error)")")
         }

@@ -28,7 +28,8 @@ struct BenchRound: Sendable {
 
         mutating func begin() {
             times.removeAll(keepingCapacity: true)
-            (count, last) = (1, Self.now)
+            count = 1
+            last = Self.now
         }
 
         mutating func ended(_ operation: Int) {
@@ -106,7 +107,9 @@ struct BenchRound: Sendable {
     }
 
     private func newJob(_ random: inout SplitMix64) -> NewJob {
-        NewJob(id: .random(using: &random), name: "bench", details: details[random.next()])
+        var job = NewJob(id: .random(using: &random), name: "bench", details: details[random.next()])
+        job.markIDAsMadeUp()
+        return job
     }
 }
 

@@ -33,6 +33,9 @@ struct BulkRestoreCommand: AsyncParsableCommand {
             jobs that have gone on after a failed step, are skipped, unless you choose --afresh, --from-step or --keep-steps. \
             With those, this command restores the jobs one by one and prints them, so it must run to its end.
 
+            Cancelled jobs, and those whose outcome is unknown, stay in the trash unless the filter has 'failure~cancelled' \
+            or 'failure~unknown'.
+
             Example:
               jobboard bulk restore 'name=resize failures>=5' --board media --rate 100
 
@@ -55,9 +58,10 @@ struct BulkRestoreCommand: AsyncParsableCommand {
 struct BulkRetryCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "retry",
-        abstract: "Retry matching jobs now: restore them from the trash, or skip their backoff.",
+        abstract: "Retry matching jobs now: restore them from the trash, or skip their or their steps' backoff.",
         discussion: """
-            Cancelled jobs are restored too, with a warning; 'failure~TEXT' selects only those that failed with that text.
+            Cancelled jobs, and those whose outcome is unknown, stay in the trash unless the filter has 'failure~cancelled' \
+            or 'failure~unknown'.
 
             Examples:
               jobboard bulk retry 'failure~"connection refused"' --rate 50 --wait

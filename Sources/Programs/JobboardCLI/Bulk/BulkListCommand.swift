@@ -9,8 +9,7 @@ struct BulkListCommand: AsyncParsableCommand {
         commandName: "list",
         abstract: "List running and recently finished bulk operations.",
         discussion: """
-            Newest first. SKIPPED counts matching jobs that could not be changed: they are claimed, another job now has their \
-            key, or their --on-trash job was posted.
+            Newest first. SKIPPED counts the matching jobs that were left alone; --dry-run says why.
 
             Example:
               jobboard bulk list -o jsonl | jq 'select(.state == "RUNNING")'

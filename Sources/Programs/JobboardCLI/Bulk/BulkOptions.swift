@@ -33,7 +33,10 @@ struct BulkOptions: ParsableArguments {
     /// The operation that is asked for. A board that the filter names goes before `--board`.
     func request(_ action: BulkAction, on filter: JobFilter) throws(JobboardError) -> BulkRequest {
         var request = BulkRequest(board: filter.board ?? board.board, filter: filter, action: action)
-        (request.limit, request.rate, request.worker, request.reason) = (limit, rate?.perSecond, who, reason)
+        request.limit = limit
+        request.rate = rate?.perSecond
+        request.worker = who
+        request.reason = reason
         if var refusal = request.refusal {
             refusal.message += BulkHints.afterRefusal(of: request)
             throw refusal
@@ -46,7 +49,6 @@ struct BulkOptions: ParsableArguments {
         request.includesDependants = withDependants
         request.reset = reset
         try await cluster.withClient(board: request.board, key: idempotency.key) { client in
-            if let warning = try await CancelledJobs.warning(before: request, client) { Console.warn(warning) }
             let preview = confirmation.yes ? nil : try await look(request, client)
             let notices = if let preview { preview.notices } else { await client.notices(before: request) }
             NoticePrinter.print(warnings: notices.warnings)

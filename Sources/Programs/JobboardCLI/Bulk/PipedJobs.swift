@@ -40,7 +40,9 @@ struct PipedJobs: Sendable {
     private func changeAll(_ printer: inout JobPrinter) async throws {
         var file = try LineFile("-")
         var splitter = JSONSplitter()
-        var (count, failed, isAtEnd) = (0, 0, false)
+        var count = 0
+        var failed = 0
+        var isAtEnd = false
         var status = ExitStatus.ok
         while !isAtEnd {
             let piece: [UInt8]? = try await file.nextPiece()

@@ -4,6 +4,8 @@ import Jobboard
 
 /// Restores all matching jobs with a reset, which no logged bulk operation can carry, by a request for each.
 struct SerialRestore {
+    private typealias Match = (id: JobID, caller: JobID?, caution: BulkRequest.Caution?)
+
     let request: BulkRequest
     let reset: StepReset
     let client: JobboardClient
@@ -16,11 +18,15 @@ struct SerialRestore {
         do {
             var left = request.limit ?? .max
             var replaced: Set<JobID> = []
-            for (id, caller) in try await matchingJobs() where left > 0 {
+            for (id, caller, caution) in try await matchingJobs() where left > 0 {
                 if let caller, replaced.contains(caller) {
                     let error = JobboardError.leftToCaller(id, caller)
                     refusals.tally(BulkNotice(job: id, kind: error.code.rawValue, text: error.message))
                     replaced.insert(id)
+                    continue
+                }
+                if let error = caution?.refusal(of: id) {
+                    refusals.tally(BulkNotice(job: id, kind: error.code.rawValue, text: error.message))
                     continue
                 }
                 let began = ContinuousClock.now
@@ -40,13 +46,15 @@ struct SerialRestore {
 
     /// In posting order, with their callers on this board. All are listed first, so a job that fails again meanwhile is
     /// restored only once.
-    private func matchingJobs() async throws -> [(id: JobID, caller: JobID?)] {
+    private func matchingJobs() async throws -> [Match] {
         let filter = JobFilter(request.filter.terms + [.state([.trashed])])
-        var jobs: [(position: UInt64, id: JobID, caller: JobID?)] = []
+        var jobs: [(position: UInt64, match: Match)] = []
         for try await job in client.jobs(matching: JobsQuery(board: request.board, filter: filter, limit: 1000)) {
-            jobs.append((job.position, job.id, job.calledBy.flatMap { $0.board == job.board ? $0.id : nil }))
+            let caller = job.calledBy.flatMap { $0.board == job.board ? $0.id : nil }
+            let caution = request.caution(failure: job.lastFailure, marks: job.extras?.values.marks ?? [])
+            jobs.append((job.position, (job.id, caller, caution)))
         }
-        return jobs.sorted { $0.position < $1.position }.map { ($0.id, $0.caller) }
+        return jobs.sorted { $0.position < $1.position }.map(\.match)
     }
 
     /// Nil if the job is refused, or has left the trash.

@@ -41,7 +41,9 @@ struct AbandonCommand: AsyncParsableCommand, JobCommand {
 
     func run() async throws {
         let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
-            let (id, who, fence) = (credential.job, credential.who, credential.fence)
+            let id = credential.job
+            let who = credential.who
+            let fence = credential.fence
             return try await unstarted
                 ? $0.abandonUnstarted(id, worker: who, fence: fence, delay: delay)
                 : $0.abandon(id, worker: who, fence: fence, delay: delay, failure: failure)

@@ -138,7 +138,8 @@ extension BoardSettings {
             guard let new else { return false }
             return old.map { new < $0 } ?? true
         }
-        let (old, limits) = (board.settings, BoardLimits())
+        let old = board.settings
+        let limits = BoardLimits()
         var jobs: [String] = []
         if board.trashed > 0, lowers(keepTrashedFor, old.keepTrashedFor) { jobs.append("trashed") }
         let keepsFewer =

@@ -37,8 +37,5 @@ struct CancelCommand: AsyncParsableCommand, JobCommand {
             try await JobHints.explaining(.cancel, job, as: nil, client) { try await client.cancel(job) }
         }
         try JobPrinter.printOne(cancelled, output.format)
-        if cancelled.state == .trashed, !cancelled.isCancelled, !cancelled.isPartial, !cancelled.isGone {
-            Console.warn("job \(job) was already in the trash, and still counts as failed; purge it to keep it from a bulk retry")
-        }
     }
 }

@@ -41,7 +41,8 @@ extension ClusterStatus {
 
     /// Lines about nodes that refuse each other; mostly none.
     static func histories(_ reports: [Report]) -> String {
-        let (running, serving) = (running(reports), serving(reports))
+        let running = running(reports)
+        let serving = serving(reports)
         var lines = reports.compactMap(\.status).filter { !$0.rivals.isEmpty }.map {
             "node \($0.node) refuses \($0.rivals.map(\.node).asNodes): same cluster name, but another history"
         }

@@ -30,7 +30,10 @@ extension ClusterStatus {
         return reports.map { report in
             var report = report
             report.isHidden = report.trouble == .unreachable && report.node.map(heard.contains) == true
-            if report.node == leader.node { (report.status, report.error) = (leader, nil) }
+            if report.node == leader.node {
+                report.status = leader
+                report.error = nil
+            }
             return report
         }
     }

@@ -55,14 +55,23 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
     /// program also gives.
     private func noteRefusal(_ reason: String) { try? folder?.add([Console.printable(reason)], to: .refused) }
 
+    private func holdIfUnfinished(_ client: JobboardClient) async throws {
+        guard let run = ScriptRun(holding: credential, client), let reason = try await run.prepareToConsume(claimed: nil) else {
+            return
+        }
+        defer { folder?.endScript(isInStep: run.isInStep) }
+        throw run.hold(reason)
+    }
+
     private func consume() async throws {
         var json: [UInt8]?
         if let result { json = try JSONArgument.read(result, option: "--result") { noteRefusal("--result is too large") } }
         let followUps = try followUps()
         let job: Job
         do {
-            job = try await cluster.withClient(board: board.board, key: idempotency.key) {
-                try await $0.consume(
+            job = try await cluster.withClient(board: board.board) { client in
+                try await holdIfUnfinished(client)
+                return try await (idempotency.key.map(client.withIdempotencyKey) ?? client).consume(
                     credential.job, worker: credential.who, fence: credential.fence, resultJSON: json, followUps: followUps
                 )
             }
@@ -82,20 +91,9 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
     /// With a fence, their ids are the same each time, so that the command can be repeated.
     func followUps() throws -> [NewJob] {
         try posts.enumerated().map { index, argument in
-            var job = try newJob(argument)
+            var job = try JSONArgument.job(argument, option: "--post") { noteRefusal("--post is too large") }
             if let fence = credential.fence { job.deriveID(from: credential.job, fence: fence, index: index) }
             return job
-        }
-    }
-
-    private func newJob(_ argument: String) throws -> NewJob {
-        let json = try JSONArgument.read(argument, option: "--post", deepest: JSONReader.maximumDepth + 1) {
-            noteRefusal("--post is too large")
-        }
-        do {
-            return try NewJobJSON.read(json)
-        } catch {
-            throw CommandFailure.usage("--post: \(error.message)")
         }
     }
 }

@@ -43,7 +43,8 @@ struct CountCommand: AsyncParsableCommand {
                     count += try await client.count(state: state, consistency: consistency)
                 }
             } else {
-                let query = JobsQuery(board: wanted.board ?? board.board, filter: wanted, limit: 1000)
+                var query = JobsQuery(board: wanted.board ?? board.board, filter: wanted, limit: 1000)
+                query.isBrief = true
                 if wanted.searchesDetails {
                     let search = JobSearch(client: client, query: query, consistency: consistency, boards: [query.board])
                     count = try await search.run(printing: nil)

@@ -10,7 +10,8 @@ struct ExplainCommand: AsyncParsableCommand, JobCommand {
         commandName: "explain",
         abstract: "Explain why a job is not running.",
         discussion: """
-            Prints every reason that applies, how many jobs are ahead of this one, and how many claims are waiting for it.
+            Prints every reason that applies, how many jobs are ahead of this one, and how many claims are waiting for it. \
+            It also names the requests that the job has not read or answered.
 
             Example:
               jobboard explain 0b8a7a3e
@@ -28,7 +29,10 @@ struct ExplainCommand: AsyncParsableCommand, JobCommand {
     func run() async throws {
         let explanation = try await cluster.withClient(board: board.board) { try await $0.explain(job) }
         switch output.format {
-        case .table: try Console.write(ExplanationText.text(of: explanation, now: .now))
+        case .table:
+            try Console.write(ExplanationText.text(of: explanation, now: .now))
+            guard explanation.reasons.contains(where: { $0.kind == .stepBackoff }) else { return }
+            Console.note(JobHints.wayToEndBackoff(of: job, on: board.board))
         case .json, .jsonl: try ExplanationText.writeJSON { $0.write(explanation) }
         case .id: try Console.write("\(job)\n")
         }

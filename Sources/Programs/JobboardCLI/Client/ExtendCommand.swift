@@ -9,7 +9,8 @@ struct ExtendCommand: AsyncParsableCommand, JobCommand {
         commandName: "extend",
         abstract: "Extend the lease of a claim.",
         discussion: """
-            The new lease counts from now, so without --lease it may shorten a long one. No claim outlasts its job's --max-run.
+            The new lease counts from now, so without --lease it may shorten a long one. No claim outlasts its job's --max-run. \
+            While a script replays its steps, --progress is ignored.
 
             Examples:
               jobboard extend 0b8a7a3e --who me --fence 812 --lease 5m
@@ -46,13 +47,15 @@ struct ExtendCommand: AsyncParsableCommand, JobCommand {
     }
 
     func run() async throws {
-        let json = try progress.map { text throws(CommandFailure) in try JSONArgument.read(text, option: "--progress") }
-        let saved = try checkpoint.map { text throws(CommandFailure) in try JSONArgument.read(text, option: "--checkpoint") }
-        let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
-            try await $0.extend(
-                credential.job, worker: credential.who, fence: credential.fence, lease: lease, progressJSON: json,
-                checkpoint: saved == Array("null".utf8) ? nil : saved
-            )
+        let json = try JSONArgument.read(ifGiven: progress, option: "--progress")
+        let saved = try JSONArgument.read(ifGiven: checkpoint, option: "--checkpoint")
+        let job = try await cluster.withClient(board: board.board) { client in
+            let run = ScriptRun(holding: credential, client)
+            if saved != nil { await run?.finishOutput() }
+            return try await (idempotency.key.map(client.withIdempotencyKey) ?? client).extend(
+                credential.job, worker: credential.who, fence: credential.fence, lease: lease,
+                progressJSON: run?.folder?.dropsProgress == true ? nil : json,
+                checkpoint: saved == Array("null".utf8) ? nil : saved)
         }
         try JobPrinter.printOne(job, output.format)
         if let note = Self.note(lease: lease, session: job.session) { Console.note(note) }

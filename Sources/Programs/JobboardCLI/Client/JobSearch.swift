@@ -10,6 +10,7 @@ struct JobSearch: Sendable {
     let boards: [String]
     var most = Int.max
     var withSteps = false
+    var showsBoards: Bool = false
 
     /// Prints the matches, unless `format` is nil, and returns their number. After a signal, what was printed is valid.
     func run(printing format: OutputFormat?) async throws -> Int {
@@ -19,9 +20,11 @@ struct JobSearch: Sendable {
     }
 
     private func scan(_ format: OutputFormat?) async throws -> Int {
-        var printer: JobPrinter? = format.map { JobPrinter($0, isList: true) }
+        var printer: JobPrinter? = format.map { JobPrinter($0, isList: true, showsBoards: showsBoards) }
         var bar = ProgressBar()
-        var (count, scanned, unreadable) = (0, 0, 0)
+        var count = 0
+        var scanned = 0
+        var unreadable = 0
         var lost: [LostRange] = []
         var failure: (any Error)?
         do {
@@ -51,7 +54,8 @@ struct JobSearch: Sendable {
         LossNote.note(skipped: lost, asJSON: format == .json || format == .jsonl)
         if unreadable > 0 {
             let hasComplete = query.filter.states.contains(.complete) && !query.isStored
-            let advice = hasComplete ? "search complete jobs with 'jobboard list --stored'" : "no reachable node has them"
+            let causes = "they are pickled or compressed Celery messages, or no reachable node has them"
+            let advice = hasComplete ? "search complete jobs with 'jobboard list --stored'" : causes
             Console.warn("the details of \(Figures.grouped(unreadable)) jobs could not be read; \(advice)")
         }
         if let failure { throw failure }

@@ -2,6 +2,8 @@ import ArgumentParser
 import BoardRules
 import CommandSupport
 import Jobboard
+import Primitives
+import WireFormat
 
 /// `jobboard list`.
 struct ListCommand: AsyncParsableCommand {
@@ -44,10 +46,10 @@ struct ListCommand: AsyncParsableCommand {
     @Flag(help: "List the complete jobs in the archive, with details and results, the most recently consumed first.")
     var stored = false
 
-    @Flag(help: "Include the jobs' steps and signals in JSON, for 'post --keep-state' and the checks of deployments.")
+    @Flag(help: "Include the jobs' steps and signals in JSON, for 'post --from' and the checks of deployments.")
     var withSteps = false
 
-    @Flag(help: "List the jobs of all boards, one board after another.")
+    @Flag(help: "List the jobs of all boards.")
     var allBoards = false
 
     @Flag(help: "Allow a stale read from the contacted node, which may lag behind the leader.")
@@ -68,18 +70,21 @@ struct ListCommand: AsyncParsableCommand {
             [.state(JobStates(state.flatMap(\.states))), owner.map { .owner($0) }, name.map { .name($0) }] as [JobFilter.Term?]
         let filter = try filter.read(adding: options.compactMap(\.self))
         var query = JobsQuery(board: filter.board ?? board.board, filter: filter, limit: min(limit ?? .max, Self.pageSize))
-        (query.isNewestFirst, query.isStored) = (newest, stored)
+        query.isNewestFirst = newest
+        query.isStored = stored
+        query.isBrief = output.format == .id || output.format == .table
         return query
     }
 
     func run() async throws {
-        let (query, most) = (try query(), limit ?? .max)
+        let query = try query()
+        let most = limit ?? .max
         if query.filter.searchesDetails { return try await search(query) }
         try await cluster.withClient(board: query.board) { client in
-            var printer = JobPrinter(output.format, isList: true)
-            var (count, lost) = (0, [LostRange]())
-            for board in allBoards && query.filter.board == nil ? try await client.boardNames() : [query.board] where count < most
-            {
+            var printer = JobPrinter(output.format, isList: true, showsBoards: allBoards)
+            var count = 0
+            var lost = [LostRange]()
+            for board in try await boards(for: query, client) where count < most {
                 var query = query
                 query.board = board
                 repeat {
@@ -100,13 +105,30 @@ struct ListCommand: AsyncParsableCommand {
 
     private func search(_ query: JobsQuery) async throws {
         try await cluster.withClient(board: query.board) { (client: JobboardClient) async throws -> Void in
-            var boards = [query.board]
-            if allBoards, query.filter.board == nil { boards = try await client.boardNames() }
+            let boards: [String] = try await boards(for: query, client)
             let search = JobSearch(
                 client: client, query: query, consistency: stale ? .stale : .linearizable, boards: boards, most: limit ?? .max,
-                withSteps: withSteps)
+                withSteps: withSteps, showsBoards: allBoards)
             _ = try await search.run(printing: output.format)
         }
+    }
+
+    /// The archive also has the jobs of boards that were removed, so it is asked for all at once where it can be.
+    private func boards(for query: JobsQuery, _ client: JobboardClient) async throws(JobboardError) -> [String] {
+        guard allBoards, query.filter.board == nil else { return [query.board] }
+        // Nodes of 0.6.0 would take the name for that of an empty board.
+        if stored, try await client.status().formats.cluster >= DataFormat.seven.rawValue {
+            var first = JobsQuery(board: JobsQuery.allBoards, filter: JobFilter(), limit: 1)
+            first.isStored = true
+            first.isBrief = true
+            do {
+                _ = try await client.page(of: first, consistency: .stale)
+                return [JobsQuery.allBoards]
+            } catch {
+                guard error.code == .unsupported else { throw error }
+            }
+        }
+        return try await client.boardNames()
     }
 
     /// Why nothing may have matched.

@@ -1,7 +1,6 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
-import FoundationEssentials
 import Glibc
 import Jobboard
 import WireFormat
@@ -18,6 +17,7 @@ struct PostCommand: AsyncParsableCommand {
             Examples:
               jobboard post resize --details '{"width":640}'
               jobboard post report --key report-7 --priority high --delay 5m
+              jobboard post chat --key chat:7 --signal say --value '"hello"'
               jobboard post --from jobs.csv
 
             Manual: Docs/Jobs.md, Docs/Values.md#job-files, Docs/JobRules.md#keys
@@ -43,7 +43,10 @@ struct PostCommand: AsyncParsableCommand {
             valueName: "when"))
     var keyUntil: KeyHolding?
 
-    @Option(help: ArgumentHelp("What to do if another job holds the key. The default, same, posts nothing.", valueName: "what"))
+    @Option(
+        help: ArgumentHelp(
+            "What to do if another job holds the key. The default is same if that job has this name, and else refuse.",
+            valueName: "what"))
     var onConflict: KeyConflict?
 
     @Option(help: ArgumentHelp("Delay before the job can be claimed.", valueName: "duration"))
@@ -72,6 +75,15 @@ struct PostCommand: AsyncParsableCommand {
     var afterFailed: FailedDependency?
 
     @Option(
+        help: ArgumentHelp(
+            "Send this signal to the job that holds the key, or else to the new job. If that job completes without reading it, "
+                + "the post starts a successor.", valueName: "name"))
+    var signal: String?
+
+    @Option(help: ArgumentHelp("With --signal: its value. At most 64 KiB.", valueName: "JSON|@FILE|-"))
+    var value: String?
+
+    @Option(
         help: ArgumentHelp("Post the jobs of this file (\"-\": standard input).", valueName: "file"),
         completion: .file())
     var from: String?
@@ -91,15 +103,17 @@ struct PostCommand: AsyncParsableCommand {
         help: ArgumentHelp("With --from: windows-1252 or latin1. UTF-16 and UTF-32 need a byte order mark.", valueName: "name"))
     var encoding: String?
 
-    @Flag(
-        help: ArgumentHelp(
-            "With --from: keep listed jobs that were trashed in the trash, keep the steps of 'list --with-steps', and leave out "
-                + "complete jobs. Stop workers first."))
+    /// Listings always keep their states. Scripts for 0.6.0 ask for that.
+    @Flag(help: .hidden)
     var keepState = false
 
     @Flag(help: "With a name and --from: each whole row is a job's details, even columns such as key and priority.")
     var asDetails = false
 
+    @Flag(help: "With a name and --from: columns such as key and priority set the jobs' options.")
+    var asOptions = false
+
+    @OptionGroup var copying: CopyOptions
     @OptionGroup var idempotency: IdempotencyOptions
     @OptionGroup var board: BoardOptions
     @OptionGroup var cluster: ClusterOptions
@@ -110,17 +124,21 @@ struct PostCommand: AsyncParsableCommand {
             if uuid != nil || key != nil || idempotency.key != nil {
                 throw ValidationError("--uuid, --key and --idempotency-key are for a single job; give each row a uuid or key")
             }
-            if from == "-", fields.details == "-" || fields.onTrashDetails == "-" {
+            if from == "-", readsDetails {
                 throw ValidationError("the file and the details can't both be standard input")
             }
         } else if skipBad != nil {
             throw ValidationError("--skip-bad requires --from")
-        } else if skip != 0 || keepState {
-            throw ValidationError("--skip and --keep-state require --from")
+        } else if skip != 0 || keepState || asOptions || copying.dropLostParents {
+            throw ValidationError("--skip, --as-options and --drop-lost-parents require --from")
         } else if name == nil {
             throw ValidationError("missing job name; specify one, or a file with --from")
         }
+        if signal != nil, from != nil { throw ValidationError("--signal and --from can't be used together") }
+        if value != nil, signal == nil { throw ValidationError("--value requires --signal; the job's input is --details") }
+        if value == "-", readsDetails { throw ValidationError("--value and the details can't both be standard input") }
         if asDetails, from == nil || name == nil { throw ValidationError("--as-details requires a job name and --from") }
+        if asDetails, asOptions { throw ValidationError("--as-details and --as-options can't be used together") }
         if skip < 0 { throw ValidationError("--skip can't be negative") }
         if let encoding, TextDecoder.Encoding(name: encoding) == nil, !encoding.lowercased().hasPrefix("utf") {
             throw ValidationError("--encoding must be utf-8, windows-1252 or latin1; convert others with iconv")
@@ -141,19 +159,22 @@ struct PostCommand: AsyncParsableCommand {
                     path: from, batchSize: batch, send: { try await client.post($0, board: overridesBoard ? nil : $1) },
                     refused: refused, printer: printer, encoding: encoding.flatMap(TextDecoder.Encoding.init) ?? .utf8,
                     rules: RowRules(name: name, isAllDetails: asDetails, defaults: defaults), skipped: skip)
-                if keepState {
-                    let trashing = AccessRule("keep posted jobs in the trash", .admin, .callersBoards)
-                    posting.trashRefusal = try await client.grant().refusal(of: trashing)
-                    posting.trash = { try await client.trashUnlessGone($0.id, because: $1, board: $0.board) }
-                    posting.workflows = ListedWorkflows(client: client, overridesBoard: overridesBoard)
-                }
+                posting.rules.allowsOptions = asOptions || onConflict != nil || keyUntil != nil
+                posting.rules.knowsConflicts = onConflict != nil
+                posting.listing = ListingCopy(
+                    client: client, overridesBoard: overridesBoard, dropsLostParents: copying.dropLostParents)
                 try await posting.run()
             }
         }
+        let json = try JSONArgument.read(ifGiven: value, option: "--value") ?? []
         try await cluster.withClient(board: board.board, key: idempotency.key) { client in
             let posted: PostedJob
             do {
-                posted = try await client.post(withDependencies(job, client))
+                let whole = try await withDependencies(job, client)
+                posted =
+                    if let signal { try await client.post(whole, withSignal: signal, json: json) } else {
+                        try await client.post(whole)
+                    }
             } catch var error as JobboardError where error.code == .paused {
                 if let way = await WaitHints.wayToResume(.posts, of: job.name, client) { error.message += "; " + way }
                 throw error
@@ -161,10 +182,9 @@ struct PostCommand: AsyncParsableCommand {
             try JobPrinter.printOne(posted.job, duplicate: posted.duplicate, output.format)
             if let warning = CancelledJobs.warning(about: posted) { return Console.warn(warning) }
             if let warning = JobHints.expiry(of: posted.job) { Console.warn(warning) }
-            let readsInput = fields.details == "-" || fields.onTrashDetails == "-"
             // Only on a terminal, since cron mails any output.
-            if posted.duplicate, Console.isErrorTerminal {
-                if onConflict == nil, let warning = JobHints.merge(of: job, into: posted, isRepeatable: !readsInput) {
+            if posted.duplicate, signal == nil, Console.isErrorTerminal {
+                if onConflict == nil, let warning = JobHints.merge(of: job, into: posted, isRepeatable: !readsDetails) {
                     return Console.warn(warning)
                 }
                 Console.note("this job already exists; nothing was posted")
@@ -172,6 +192,8 @@ struct PostCommand: AsyncParsableCommand {
             if !posted.duplicate, let warning = await GroupWait.warning(about: posted.job, client) { Console.warn(warning) }
         }
     }
+
+    private var readsDetails: Bool { fields.details == "-" || fields.onTrashDetails == "-" }
 
     private var hasJobOptions: Bool {
         let options: [Any?] = [book, delay, notBefore, maxDelay, afterGroup, afterFailed, keyUntil, onConflict]
@@ -193,13 +215,13 @@ struct PostCommand: AsyncParsableCommand {
         case .lasting(let length): job.keyLasts = length
         case nil: break
         }
-        job.onConflict = onConflict ?? .same
+        job.chosenConflict = onConflict
         job.delay = delay
         job.notBefore = notBefore
         job.maxDelay = maxDelay
         job.afterGroup = afterGroup
         job.afterFailed = afterFailed ?? .trash
-        job.traceparent = ProcessInfo.processInfo.environment["TRACEPARENT"].flatMap { $0.isEmpty ? nil : $0 }
+        job.inheritTrace()
         return job
     }
 }

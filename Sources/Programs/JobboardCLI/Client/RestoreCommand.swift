@@ -34,7 +34,8 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
     }
 
     func run() async throws {
-        let (reset, revives) = (steps.reset, withDependants)
+        let reset = steps.reset
+        let revives = withDependants
         if jobs.id == .piped {
             return try await jobs.runPiped(.restore) { client, job, board in
                 var warnings = await client.warnings(beforeRestoring: job, reset ?? .keepSteps, board: board)

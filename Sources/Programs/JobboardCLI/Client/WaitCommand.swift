@@ -32,7 +32,9 @@ struct WaitCommand: AsyncParsableCommand, JobCommand {
         guard let ended else { throw CommandFailure(.nothingToClaim, code: "not_finished", "job \(job) has not finished") }
         try JobPrinter.printOne(ended, output.format)
         guard ended.state == .trashed else { return }
-        throw CommandFailure(.refused, code: "trashed", "job \(job) \(ended.isCancelled ? "was cancelled" : "is in the trash")")
+        let cause = ended.lastFailure.map { ": " + FailureText.summary(of: $0) } ?? ""
+        let fate = ended.isCancelled ? "was cancelled" : "is in the trash" + cause
+        throw CommandFailure(.refused, code: "trashed", "job \(job) \(fate)")
     }
 
     private func wait(_ client: JobboardClient) async throws -> Job? {

@@ -36,7 +36,8 @@ struct WatchCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let (watch, filter) = (self, try filter.read())
+        let watch = self
+        let filter = try filter.read()
         _ = try await Interruption.cancelling {
             try await watch.cluster.withClient(board: watch.board.board) { client in
                 var printer = EventPrinter(watch.output.output ?? .jsonl)

@@ -39,6 +39,7 @@ struct BoardCopyCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Like --token-file, for the cluster to copy from.", valueName: "file"), completion: .file())
     var fromTokenFile: String?
 
+    @OptionGroup var copying: CopyOptions
     @OptionGroup var confirmation: ConfirmationOptions
     @OptionGroup var board: BoardOptions
     @OptionGroup var cluster: ClusterOptions
@@ -52,47 +53,39 @@ struct BoardCopyCommand: AsyncParsableCommand {
     func run() async throws {
         let filter = try filter.read()
         var other = cluster
-        (other.nodes, other.config, other.authorities, other.tokenFile) = (fromNodes, fromConfig, fromTlsCa, fromTokenFile)
+        other.nodes = fromNodes
+        other.config = fromConfig
+        other.authorities = fromTlsCa
+        other.tokenFile = fromTokenFile
         try await cluster.withClient { target in
             let copies = try await other.withClient { source in
                 var copies: [BoardCopy] = []
                 for name in allBoards && filter.board == nil ? try await source.boardNames() : [filter.board ?? board.board] {
                     let isWhole = filter.terms.allSatisfy { $0.field == .board }
-                    let copy = try await BoardCopy.read(board: name, filter: isWhole ? nil : filter, from: source, to: target)
-                    copies.append(copy)
+                    let jobs = try await CopySource(board: name, filter: isWhole ? nil : filter, in: source)
+                    copies.append(try await BoardCopy(jobs, to: target, dropsLostParents: copying.dropLostParents))
                 }
                 return copies
             }
             let deeds = ["copy " + Self.summary(copies)] + copies.compactMap(\.deletion)
             guard try confirmation.allows(deeds.joined(separator: ", and ")) else { return }
             var conflicts = 0
-            for copy in copies {
-                do {
-                    conflicts += try await copy.write(to: target)
-                } catch var error as JobboardError {
-                    error.message = "board \(copy.board): \(error.message); repeat the command to continue"
-                    throw error
-                }
-            }
+            for copy in copies { conflicts += try await copy.write(to: target).conflicts }
             try report(copies, conflicts: conflicts)
         }
     }
 
     private func report(_ copies: [BoardCopy], conflicts: Int) throws(CommandFailure) {
-        let losses = copies.flatMap(\.plan.steps).flatMap(\.losses)
+        let losses = copies.flatMap(\.plan.copies).flatMap(\.losses)
         for loss in CopyPlan.Loss.allCases where losses.contains(loss) {
             Console.note("\(PostingTally.count(losses.count { $0 == loss }, "job")) \(loss.rawValue)")
         }
-        guard conflicts == 0 else {
-            let jobs = PostingTally.count(conflicts, "job")
-            let cause = "another job has the key, or that of a dependency"
-            throw CommandFailure(.refused, code: "duplicate", "\(jobs) not copied because \(cause); the rest is")
-        }
-        try output.print(["copied " + Self.summary(copies)], ids: copies.flatMap(\.plan.steps).map { "\($0.job.id)" }) { json in
+        guard conflicts == 0 else { throw .notCopied(conflicts) }
+        try output.print(["copied " + Self.summary(copies)], ids: copies.flatMap(\.plan.copies).map { "\($0.job.id)" }) { json in
             json.field("boards", UInt64(copies.count))
-            json.field("jobs", UInt64(Self.sum(copies, \.plan.steps.count)))
+            json.field("jobs", UInt64(Self.sum(copies, \.plan.copies.count)))
             json.field("replaced", UInt64(Self.sum(copies, \.plan.replaced.count)))
-            json.field("present", UInt64(Self.sum(copies, \.plan.present)))
+            json.field("present", UInt64(Self.sum(copies, \.plan.present.count)))
             json.field("policies", UInt64(Self.sum(copies) { $0.setup?.rules.count ?? 0 }))
             json.field("schedules", UInt64(Self.sum(copies) { $0.setup?.schedules.count ?? 0 }))
         }
@@ -102,12 +95,13 @@ struct BoardCopyCommand: AsyncParsableCommand {
 
     private static func summary(_ copies: [BoardCopy]) -> String {
         let boards = copies.count == 1 ? "board \(copies[0].board)" : PostingTally.count(copies.count, "board")
-        var text = "\(PostingTally.count(sum(copies, \.plan.steps.count), "job")) of \(boards)"
+        var text = "\(PostingTally.count(sum(copies, \.plan.copies.count), "job")) of \(boards)"
         if copies.contains(where: { $0.setup != nil }) {
             let schedules = PostingTally.count(sum(copies) { $0.setup?.schedules.count ?? 0 }, "schedule")
             text += ", with settings, pauses, group policies and \(schedules)"
         }
-        let (replaced, present) = (sum(copies, \.plan.replaced.count), sum(copies, \.plan.present))
+        let replaced = sum(copies, \.plan.replaced.count)
+        let present = sum(copies, \.plan.present.count)
         if replaced > 0 { text += ", replacing \(Figures.grouped(replaced)) whose dependencies were purged" }
         return present > 0 ? text + ", skipping \(Figures.grouped(present)) already there" : text
     }

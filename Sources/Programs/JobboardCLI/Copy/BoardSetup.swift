@@ -13,7 +13,8 @@ struct BoardSetup {
     init(of board: String, in client: JobboardClient) async throws(JobboardError) {
         self.board = board
         let status = try await client.boardStatus(board)
-        (settings, pauses) = (status.settings, status.pauses)
+        settings = status.settings
+        pauses = status.pauses
         let flow = client.flowControl(board: board)
         rules = try await flow.groups(limit: 1).rules
         var cursor: String? = ""

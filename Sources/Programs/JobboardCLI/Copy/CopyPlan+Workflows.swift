@@ -15,7 +15,7 @@ extension CopyPlan {
             guard let job = source[step.job.id] else { continue }
             if let obstacle = step.steps?.obstacle(for: NewJob(repeating: job)) { throw .cannotCopy(job.id, obstacle) }
             // Its parent goes to the trash only at the end, and until then it can't be claimed.
-            if step.isHook, !job.steps.isEmpty, let parent = job.postedBy.flatMap({ places[$0] }), steps[parent].isAwaited {
+            if step.isHook, step.needsClaim, let parent = job.postedBy.flatMap({ places[$0] }), steps[parent].isAwaited {
                 throw .cannotCopy(job.id, "has steps, and other jobs wait for its trashed parent")
             }
             if step.outlivesTrash, step.steps != nil || job.onTrash != nil {
@@ -28,7 +28,7 @@ extension CopyPlan {
                 throw .cannotCopy(job.id, "belongs to one workflow with job \(other); copy both or neither")
             }
             if let caller = step.caller {
-                let isFree = step.job.after.isEmpty && step.job.afterGroup == nil && places[caller] ?? -1 < place
+                let isFree = job.after.isEmpty && job.afterGroup == nil && places[caller] ?? -1 < place
                 guard isFree else { throw .cannotCopy(job.id, "is a child and has dependencies or waiting dependants") }
                 guard places[caller] != nil || target[caller].map(StepWriter.mayBeUnfinished) == true else {
                     throw .cannotCopy(job.id, "is a child of job \(caller), which this cluster has without it")

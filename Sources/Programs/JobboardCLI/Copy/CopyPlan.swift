@@ -7,10 +7,10 @@ struct CopyPlan {
         case claim = "claimed before, now unclaimed"
         case key = "copied without a key that was released or about to be"
         case failures = "copied without the count of failures and lost claims, and without the last progress"
+        case output = "copied without any output, log or answers of earlier runs"
+        case posts = "copied with posted signals as plain ones, which start no successor, since that needs the job's key"
         case schedule = "copied without the name of the schedule, whose --overlap no longer sees them"
-        case checkpoint = "copied without the checkpoint"
-        case steps = "copied without the results of steps, which will run again"
-        case parents = "copied without any parents that have finished"
+        case parents = "copied without all of the parents"
         case caller = "copied without the link to a caller that no longer waits"
         case dependency = "copied without a dependency that is not there, and left in the trash"
     }
@@ -31,6 +31,14 @@ struct CopyPlan {
         var isDetached = false
         /// Whether the `on_trash` of its only parent has posted it.
         var isHook = false
+        /// A parent that is posted only to be consumed, with this result.
+        var isComplete = false
+        var result: [UInt8]?
+
+        var needsClaim: Bool { isComplete || steps?.needsClaim == true }
+        var state: JobState { isComplete ? .complete : isTrashed ? .trashed : .unclaimed }
+
+        mutating func lose(_ loss: Loss) { if !losses.contains(loss) { losses.append(loss) } }
     }
 
     static let missingDependency = "a dependency was not copied"
@@ -42,38 +50,52 @@ struct CopyPlan {
     /// Jobs of the target that a purge has cut off from their dependencies. Only a new post can link them again, so they are
     /// purged first. The youngest comes first.
     private(set) var replaced: [Job] = []
-    /// The number of selected jobs that the target already has.
-    private(set) var present = 0
+    /// The selected jobs that the target already has, or has no use for.
+    private(set) var present: [Job] = []
+
+    /// The steps without those of complete parents.
+    var copies: [Step] { steps.filter { !$0.isComplete } }
 
     /// - Parameters:
     ///   - source: the jobs on the source's board and in its trash.
     ///   - selected: those to copy; nil for all. The dependants of trashed ones come along, since they can't run without them.
     ///   - target: all jobs that the target's board knows.
-    init(source: [Job], selected: Set<JobID>?, target: [JobID: Job], now: JobTimestamp) {
+    init(source: [Job], selected: Set<JobID>?, target: [JobID: Job], parentage: Parentage = Parentage(), now: JobTimestamp) {
         let source = source.sorted { $0.position < $1.position }
         let wanted = selected.map { Self.withDependants($0, in: source) }
         let jobs = source.filter { wanted?.contains($0.id) ?? true }
         let callers = Self.callers(in: source)
         let hooked = Dictionary(source.filter { $0.onTrashJob != nil }.map { ($0.id, $0) }) { first, _ in first }
         let toCompensate: Set<JobID> = Set(jobs.compactMap { Self.trashedParent(of: $0, in: hooked) })
-        var (posted, postedGroups, replacedGroups) = (Set<JobID>(), Set<String?>(), Set<String?>())
-        for offset in PostingOrder.of(jobs.map { NewJob(repeating: $0) }) {
-            let job = jobs[offset]
+        var postedGroups = Set<String?>()
+        var replacedGroups = Set<String?>()
+        var posted = Set<JobID>()
+        var states = [JobID: JobState]()
+        let complete = Self.completeParents(of: jobs, parentage, target: target)
+        // Those outside groups come first, so that they can be posted together.
+        let ordered = (jobs + complete.filter { $0.group != nil }).sorted { $0.position < $1.position }
+        for job in complete.filter({ $0.group == nil }) + PostingOrder.of(ordered, parentage) {
+            guard job.state != .complete else {
+                steps.append(Step(job: NewJob(repeating: job), isTrashed: false, isComplete: true, result: job.result))
+                states[job.id] = .complete
+                continue
+            }
             // The target has its own outcome for the parent, which this compensation would undo.
             if let id = Self.trashedParent(of: job, in: hooked), let parent = target[id], !posted.contains(id),
                 parent.onTrashJob != job.id
             {
-                present += 1
+                present.append(job)
                 continue
             }
-            if let old = target[job.id] {
+            if var old = target[job.id] {
                 let lostGroup = job.afterGroup != nil && old.afterGroup == nil && postedGroups.contains(job.afterGroup)
                 let isCutOff = old.state == .trashed && (lostGroup || job.after.contains(where: posted.contains))
                 // Purging the jobs that are replaced may empty their group, which would end the wait for it.
                 let losesGroup = old.afterGroup != nil && replacedGroups.contains(old.afterGroup)
                 let willBeCutOff = losesGroup || old.after.contains(where: posted.contains)
                 guard isCutOff || willBeCutOff && (old.state == .unclaimed || old.state == .trashed) else {
-                    present += 1
+                    old.details = job.details
+                    present.append(old)
                     continue
                 }
                 replaced.append(old)
@@ -82,25 +104,29 @@ struct CopyPlan {
             let awaitsCompensation: Bool = job.state == .trashed && toCompensate.contains(job.id)
             let copy: StepCopy? = StepCopy(job, awaitsCompensation: awaitsCompensation)
             var step = Self.step(job, with: copy, now: now) { posted.contains($0) || target[$0] != nil }
-            (step.caller, step.isDetached) = (callers[job.id], job.workflow?.values.caller?.isDetached ?? false)
+            step.caller = callers[job.id]
+            step.isDetached = job.workflow?.values.caller?.isDetached ?? false
             if job.calledBy != nil, step.caller == nil { step.losses.append(.caller) }
+            if Self.trashedParent(of: job, in: hooked) == nil {
+                Self.linkParents(of: job, to: &step) { states[$0] ?? target[$0]?.state }
+            }
+            states[job.id] = step.state
             posted.insert(job.id)
             postedGroups.insert(job.group)
             steps.append(step)
         }
         replaced.reverse()
+        let originals = Dictionary(jobs.filter(\.hasParts).map { ($0.id, $0) }) { first, _ in first }
+        Self.linkParts(of: &steps, source: originals, parentage, staying: Array(target.values))
         markDependencies(trashed: target.values.filter { $0.state == .trashed && !posted.contains($0.id) })
         // A dependency that holds nothing back gives an `on_trash` job its parent again.
         let parents = Dictionary(jobs.compactMap { job in Self.trashedParent(of: job, in: hooked).map { (job.id, $0) } }) { $1 }
         for offset in steps.indices {
             guard let parent = parents[steps[offset].job.id] else { continue }
-            (steps[offset].job.after, steps[offset].job.afterFailed, steps[offset].isHook) = ([parent], .run, true)
-            steps[offset].losses.removeAll { $0 == .parents }
+            steps[offset].job.after = [parent]
+            steps[offset].job.afterFailed = .run
+            steps[offset].isHook = true
         }
-    }
-
-    mutating func noteDroppedSteps(of ids: Set<JobID>) {
-        for offset in steps.indices where ids.contains(steps[offset].job.id) { steps[offset].losses.append(.steps) }
     }
 
     /// `inTarget`: the jobs that stay in the target's trash.
@@ -140,7 +166,8 @@ struct CopyPlan {
     }
 
     private static func withDependants(_ selected: Set<JobID>, in source: [Job]) -> Set<JobID> {
-        var (afterJob, afterGroup) = ([JobID: [Int]](), [String: [Int]]())
+        var afterJob = [JobID: [Int]]()
+        var afterGroup = [String: [Int]]()
         for (offset, job) in source.enumerated() where job.afterFailed != .run {
             for id in job.after { afterJob[id, default: []].append(offset) }
             if let group = job.afterGroup { afterGroup[group, default: []].append(offset) }
@@ -162,23 +189,29 @@ struct CopyPlan {
         if !job.after.allSatisfy(isKnown) {
             step.job.after = job.after.filter(isKnown)
             if step.job.after.isEmpty, job.afterGroup == nil { step.job.afterFailed = .trash }
-            if !step.isTrashed { (step.isTrashed, step.reason) = (true, missingDependency) }
+            if !step.isTrashed {
+                step.isTrashed = true
+                step.reason = missingDependency
+            }
             step.losses.append(.dependency)
         }
         if step.job.dropReleasedKey(isOver: step.isTrashed, wasClaimed: job.claims > 0, now: now) { step.losses.append(.key) }
         step.steps = steps
-        if job.checkpoint != nil, job.steps.isEmpty { step.losses.append(.checkpoint) }
-        if job.parentGroup != nil || job.extras?.values.parents?.listed.count ?? 0 > job.after.count {
-            step.losses.append(.parents)
+        if job.claims > 0 || !job.steps.isEmpty { step.losses.append(.output) }
+        if steps?.allSignals.contains(where: { $0.origin.isPosted && $0.post(reaching: step.job) == nil }) == true {
+            step.losses.append(.posts)
         }
         guard !step.isTrashed else {
-            (step.job.notBefore, step.job.delay) = (nil, job.steps.isEmpty ? delayOfTrashed : nil)
+            step.job.notBefore = nil
+            step.job.delay = step.needsClaim ? nil : delayOfTrashed
             step.job.disarmHook(posted: job.onTrashJob)
             return step
         }
         step.steps?.prepare(&step.job)
         // A job that was claimed in time has outlived its expiry.
-        if let end = job.expiresOn, end > now { step.job.expiresAfter = .milliseconds(end.milliseconds - now.milliseconds) }
+        if let end = job.expiresOn, end > now || job.claims == 0 && steps == nil {
+            step.job.expiresAfter = .milliseconds(max(1, end.milliseconds - now.milliseconds))
+        }
         if job.state == .claimed { step.losses.append(.claim) }
         if job.failures + job.lostClaims > 0 || (job.progress ?? job.lastProgress) != nil { step.losses.append(.failures) }
         if job.schedule != nil { step.losses.append(.schedule) }
@@ -197,7 +230,8 @@ extension NewJob {
                 isOver || keyUntil == .claimed && wasClaimed
             }
         guard key != nil, isReleased else { return false }
-        (key, keyUntil) = (nil, .ended)
+        key = nil
+        keyUntil = .ended
         return true
     }
 }

@@ -22,7 +22,9 @@ extension JobboardClient {
                     do {
                         if let job = try result.get() { found.append(job) }
                     } catch let error as JobboardError where error.reason == .archive {
-                        if isInReach { Console.note("a part of the archive is out of reach; jobs that ended there run again") }
+                        if isInReach {
+                            Console.note("a part of the archive is out of reach; jobs that ended there can't be recognised")
+                        }
                         isInReach = false
                     }
                 }

@@ -1,7 +1,8 @@
 import BoardRules
+import Jobboard
 import WireFormat
 
-/// What a job has that a post can't give to its copy: its steps and signals, and what goes with them.
+/// What a job has that a post can't give to its copy: its steps, signals and checkpoint, and what goes with them.
 struct StepCopy: Sendable {
     var steps: [JobStep]
     var signals: [JobSignal]
@@ -11,6 +12,13 @@ struct StepCopy: Sendable {
     var errorRecording = ErrorRecording.off
     /// The copy must be claimed to get its steps, so it gets its delay afterwards.
     var notBefore: JobTimestamp?
+    /// The post of the signals that waits have taken.
+    var lastPost: NewJob?
+    /// The names of the steps that may be answers.
+    var answers: Set<[UInt8]> = []
+
+    /// Only an owner can store these.
+    var needsClaim: Bool { !steps.isEmpty || checkpoint != nil }
 
     /// What to suspend the copy for. If that is not known, it stays ready, and its next run suspends it.
     var wait: StepWait? {
@@ -22,70 +30,59 @@ struct StepCopy: Sendable {
 
     /// Takes from a job what would keep it from being claimed at once.
     mutating func prepare(_ job: inout NewJob) {
-        guard !steps.isEmpty else { return }
+        guard needsClaim else { return }
         notBefore = job.notBefore
-        (job.notBefore, job.delay) = (nil, nil)
+        job.notBefore = nil
+        job.delay = nil
     }
 
     /// Why a copy can't get these steps; nil if it can.
     func obstacle(for job: NewJob) -> String? {
-        if !steps.isEmpty, !job.after.isEmpty || job.afterGroup != nil { return "has steps and waits for other jobs" }
+        if needsClaim, !job.after.isEmpty || job.afterGroup != nil {
+            return "has steps or a checkpoint, and waits for other jobs"
+        }
+        var awaited: Set<String?> = []
+        for step in steps where step.kind == .signal {
+            if step.state == .pending { awaited.insert(step.signal) }
+            if step.hasTakenSignal, awaited.contains(step.signal) {
+                return "waits again for a signal that a later step has taken"
+            }
+        }
         if steps.contains(where: { $0.state == .withdrawn && $0.child != nil }) { return "has a race that a child has lost" }
         if steps.contains(where: { $0.isLate && $0.kind == .child }) { return "has a child that finished despite its cancel" }
         return steps.contains { $0.state == .reopened } ? "was restored and has not called its failed children again" : nil
     }
-
-    /// The steps in groups that are recorded together, in an order that lets them be settled as the original's were.
-    var groups: [(steps: [JobStep], order: UInt32)] {
-        var groups: [[JobStep]] = []
-        for step in steps {
-            if let last = groups.last?.last, last.race == step.race, step.race != 0 || last.kind == .child && step.kind == .child
-            {
-                groups[groups.count - 1].append(step)
-            } else {
-                groups.append([step])
-            }
-        }
-        // A group without an order comes after all before it, or a pending wait could take an earlier one's signal.
-        var highest: UInt32 = 0
-        let numbered: [(steps: [JobStep], order: UInt32)] = groups.map { steps in
-            let order = steps.map(\.order).filter { $0 > 0 }.min() ?? highest
-            highest = max(highest, order)
-            return (steps, order)
-        }
-        return numbered.sorted { $0.order < $1.order }
-    }
 }
 
 extension StepCopy {
-    /// Nil if the job has neither steps nor signals. A copy can't mark a step as late, so it gets such steps only if its
+    /// Nil if the job has none of these. A copy can't mark a step as late, so it gets such steps only if its
     /// compensation still has to see them.
     init?(_ job: Job, awaitsCompensation: Bool) {
-        guard !job.steps.isEmpty || !job.signals.isEmpty else { return nil }
-        let steps: [JobStep] = job.steps.filter { $0.counts && (!$0.isLate || $0.kind == .child || awaitsCompensation) }
+        guard !job.steps.isEmpty || !job.signals.isEmpty || job.checkpoint != nil else { return nil }
+        let kept: [JobStep] = job.steps.filter { $0.counts && (!$0.isLate || $0.kind == .child || awaitsCompensation) }
         self.init(
-            steps: steps, signals: job.signals, checkpoint: job.checkpoint, suspension: job.suspension,
-            errorRecording: job.errorRecording
+            steps: kept.enumerated().map { $1.renamed(forCopyAt: $0) }, signals: job.signals, checkpoint: job.checkpoint,
+            suspension: job.suspension, errorRecording: job.errorRecording, lastPost: job.workflow?.values.lastPost,
+            answers: Set(kept.filter(\.isPlain).map { Array($0.name.utf8) })
         )
-    }
-
-    /// Reads a printed job; nil if it shows neither steps nor signals.
-    init?(_ job: JSONValue, of text: [UInt8]) throws(JobboardError) {
-        let job = ListedFields(value: job, text: text)
-        self.init(steps: [], signals: try job.signals(), checkpoint: job["checkpoint"]?.json, errorRecording: job.errorRecording)
-        for step in try job.list("steps") where step["late"] == nil { steps.append(try step.step()) }
-        steps.removeAll { !$0.counts }
-        guard !steps.isEmpty || !signals.isEmpty else { return nil }
-        guard let wait = job["suspended"], let step = wait["step"] else { return }
-        suspension = JobSuspension(
-            since: ListedFields.anyTime, step: try step.step(), count: Int(clamping: wait["count"]?.value.unsigned ?? 1),
-            needsAll: wait["all"]?.json != Array("false".utf8))
+        for offset in signals.indices where signals[offset].origin.isPosted && signals[offset].post == nil {
+            signals[offset].post = lastPost
+        }
     }
 }
 
 extension JobStep {
     /// False for the errors and attempts that a restore has taken back.
     fileprivate var counts: Bool { !(kind == .value && state == .reopened || attemptOf != nil && state == .withdrawn) }
+
+    /// The name of a mark of emitted values has a position in the source's output, which the target would take for its own.
+    fileprivate func renamed(forCopyAt offset: Int) -> JobStep {
+        guard name.utf8.starts(with: Self.emittedPrefix.utf8) else { return self }
+        var mark = JobStep(Self.emittedPrefix + "copy-\(offset)", .value, startedOn: startedOn)
+        mark.settle(as: state, value: value, at: endedOn ?? startedOn)
+        mark.order = order
+        return mark
+    }
 }
 
 extension NewJob {

@@ -23,7 +23,8 @@ struct StepWriter {
 
     /// Whether a job of the target may be a copy that still lacks steps or signals.
     static func mayBeUnfinished(_ job: Job) -> Bool {
-        job.owner == worker || job.state == .unclaimed && job.claims == 0 && job.suspension == nil && job.steps.isEmpty
+        let isBare = job.suspension == nil && job.steps.isEmpty && job.checkpoint == nil
+        return job.owner == worker || job.state == .unclaimed && job.claims == 0 && isBare
     }
 
     /// Throws if the board could refuse the claims, or a worker could take a copy before it has its steps.
@@ -31,7 +32,8 @@ struct StepWriter {
         guard let first = jobs.first else { return }
         func refusal(_ advice: String) -> CommandFailure {
             .cannotCopy(
-                first.id, "has steps, which its copy gets under a claim; first \(advice) on board \(board) of this cluster")
+                first.id,
+                "needs a claim to get its steps, checkpoint or result; first \(advice) on board \(board) of this cluster")
         }
         let status = try await client.boardStatusOrEmpty(board)
         if status.pauses.contains(where: { $0.flow.contains(.claims) }) { throw refusal("resume the claims") }
@@ -51,7 +53,7 @@ struct StepWriter {
     func write(_ copy: StepCopy?, to id: JobID, trash: (is: Bool, reason: String?)) async throws {
         var job = try await client.job(id, board: board)
         guard Self.mayBeUnfinished(job) else { return }
-        if let copy, !copy.steps.isEmpty {
+        if let copy, copy.needsClaim {
             // Steps with an order come with their marks of unhandled errors, so the cluster must not guess at those.
             let support: StepSupport =
                 copy.errorRecording != .off ? .attempts : copy.steps.contains { $0.order > 0 } ? .races : .steps
@@ -66,9 +68,7 @@ struct StepWriter {
             }
         }
         let sent = job.steps.count == copy?.steps.count ? job.signals.count : 0
-        for signal in (copy?.signals ?? []).dropFirst(sent) {
-            try await client.signal(.job(id), signal.name, json: signal.value, board: board)
-        }
+        for signal in (copy?.signals ?? []).dropFirst(sent) { try await send(signal, to: job) }
         if trash.is {
             try await client.trash(id, worker: Self.worker, fence: job.fence, reason: trash.reason, board: board)
         } else if let copy, copy.wait != nil || copy.errorRecording.hold != nil, job.state == .claimed {
@@ -88,42 +88,49 @@ struct StepWriter {
         return request
     }
 
-    /// A wait that has taken a signal gets it from the inbox, so the signal is sent just before the wait is recorded.
+    /// Consumes the copy of a complete job, unless that is done.
+    func complete(_ id: JobID, result: [UInt8]?) async throws {
+        var job = try await client.job(id, board: board)
+        guard job.state != .complete, Self.mayBeUnfinished(job) else { return }
+        if job.state == .unclaimed { job = try await client.claim(id, worker: Self.worker, lease: Self.lease, board: board) }
+        _ = try await client.consume(id, worker: Self.worker, fence: job.fence, resultJSON: result, board: board)
+    }
+
+    /// Leaves out what an interrupted run has done.
     private func record(_ copy: StepCopy, of job: Job) async throws {
-        let recorded = Set(job.steps.map { Array($0.name.utf8) })
-        var (gathered, unsettled, hasSignal) = ([NewStep](), [JobStep](), !job.signals.isEmpty)
+        let recorded = Dictionary(job.steps.map { (Array($0.name.utf8), $0.state) }) { first, _ in first }
+        var gathered: [NewStep] = []
+        var hasSignal = !job.signals.isEmpty
         func flush() async throws {
             for batch in NewStep.batches(gathered) { try await client.perform(.record(request(batch, of: job, copy))) }
             gathered = []
         }
-        func finishChildren(before order: UInt32) async throws {
-            let due = unsettled.filter { $0.order > 0 && $0.order < order }
-            guard !due.isEmpty else { return }
-            try await flush()
-            try await self.finishChildren(of: due.sorted { $0.order < $1.order })
-            unsettled.removeAll { $0.order > 0 && $0.order < order }
+        func send(signalOf step: JobStep) async throws {
+            if let signal = copy.signal(takenBy: step) { try await self.send(signal, to: job) }
         }
-        for (steps, order) in copy.groups {
-            try await finishChildren(before: order)
-            unsettled += steps.filter { $0.child != nil }
-            let new = steps.filter { !recorded.contains(Array($0.name.utf8)) }
-            let received = new.first { $0.signal != nil && $0.state == .done }
-            guard received != nil || new.first?.race ?? 0 != 0 else {
-                gathered += new.map { newStep($0, copy) }
-                continue
+        for move in copy.moves {
+            switch move {
+            case .record(let steps) where recorded[Array(steps[0].name.utf8)] != nil: break
+            case .record(let steps) where steps[0].race == 0: gathered.append(newStep(steps[0], copy))
+            case .record(let steps):
+                try await flush()
+                if StepCopy.settlesAtOnce(steps), let winner = steps.first(where: \.hasTakenSignal) {
+                    if !hasSignal { try await send(signalOf: winner) }
+                    hasSignal = false
+                }
+                var race = request(steps.map { newStep($0, copy) }, of: job, copy)
+                race.isRace = true
+                try await client.perform(.record(race))
+            case .settle(let step):
+                try await flush()
+                if step.child != nil {
+                    try await finishChild(of: step)
+                } else if recorded[Array(step.name.utf8)] != .done {
+                    try await send(signalOf: step)
+                }
             }
-            try await flush()
-            if let received, let name = received.signal {
-                if !hasSignal { try await client.signal(.job(job.id), name, json: received.value, board: board) }
-                hasSignal = false
-            }
-            var want = request(new.map { newStep($0, copy) }, of: job, copy)
-            want.isRace = new[0].race != 0
-            try await client.perform(.record(want))
         }
         try await flush()
-        try await finishChildren(before: .max)
-        try await self.finishChildren(of: unsettled)
         var handled = copy.steps.filter { $0.isHandled && copy.errorRecording != .off }.map(\.name)[...]
         while !handled.isEmpty {
             var marks = request([], of: job, copy)
@@ -172,20 +179,13 @@ struct StepWriter {
     }
 
     /// Only a child's end settles its step, so a complete child is consumed again, with its result.
-    private func finishChildren(of steps: [JobStep]) async throws {
-        for step in steps {
-            guard let id = step.child?.id else { continue }
-            if let child = children[id] {
-                guard child.steps != nil || child.isTrashed else { continue }
-                try await write(child.steps, to: id, trash: (child.isTrashed, child.reason))
-            } else if step.state == .done {
-                let id = standIn(for: id)
-                var child = try await client.job(id, board: board)
-                guard Self.mayBeUnfinished(child) else { continue }
-                if child.state == .unclaimed { child = try await client.claim(id, worker: Self.worker, board: board) }
-                _ = try await client.consume(
-                    id, worker: Self.worker, fence: child.fence, resultJSON: step.value.isEmpty ? nil : step.value, board: board)
-            }
+    private func finishChild(of step: JobStep) async throws {
+        guard let id = step.child?.id else { return }
+        if let child = children[id] {
+            guard child.steps != nil || child.isTrashed else { return }
+            try await write(child.steps, to: id, trash: (child.isTrashed, child.reason))
+        } else if step.state == .done {
+            try await complete(standIn(for: id), result: step.value.isEmpty ? nil : step.value)
         }
     }
 }
@@ -195,35 +195,10 @@ extension CommandFailure {
     static func cannotCopy(_ id: JobID, _ problem: String) -> CommandFailure {
         CommandFailure(.refused, code: "refused", Console.printable("job \(id) \(problem)"))
     }
-}
 
-extension JobboardClient {
-    /// The listed jobs with their steps and signals, which only a read of a single job gives. It leaves out those that are gone.
-    func withSteps(_ listed: [Job]) async throws -> [Job] {
-        var jobs: [Job?] = listed
-        // A checkpoint may show steps.
-        var rest = listed.indices.filter { listed[$0].omittedSteps > 0 || listed[$0].checkpoint != nil }[...]
-        while !rest.isEmpty {
-            let some = rest.prefix(64)
-            try await withThrowingTaskGroup(of: (Int, Job?).self) { group in
-                for offset in some where listed[offset].state != .complete {
-                    group.addTask { [job = listed[offset]] in (offset, try await self.jobIfKnown(job.id, board: job.board)) }
-                }
-                for try await (offset, job) in group { jobs[offset] = job }
-            }
-            rest = rest.dropFirst(some.count)
-        }
-        var whole: [Job] = []
-        for case let job? in jobs { whole.append(try await withResults(job)) }
-        return whole
-    }
-
-    func jobIfKnown(_ id: JobID, board: String) async throws(JobboardError) -> Job? {
-        do {
-            return try await job(id, board: board)
-        } catch {
-            guard error.code == .notFound else { throw error }
-            return nil
-        }
+    static func notCopied(_ conflicts: Int) -> CommandFailure {
+        let cause = "another job has the key, or that of a dependency"
+        return CommandFailure(
+            .refused, code: "duplicate", "\(PostingTally.count(conflicts, "job")) not copied because \(cause); the rest is")
     }
 }

@@ -24,11 +24,13 @@ enum DemoFlow {
         let downloads = ["products", "prices"].map { job("download-\($0)", #"{"file":"\#($0)-\#(number).csv"}"#, id: .random()) }
         let parts = (0..<500).map { index in
             var part = job("import-rows", #"{"first":\#(index * 1000),"rows":1000}"#)
-            (part.group, part.after) = ("import:\(number)", downloads.map(\.id))
+            part.group = "import:\(number)"
+            part.after = downloads.map(\.id)
             return part
         }
         var summary = job("summarize-import", #"{"import":\#(number)}"#, id: .random())
-        (summary.afterGroup, summary.afterFailed) = ("import:\(number)", .run)
+        summary.afterGroup = "import:\(number)"
+        summary.afterFailed = .run
         let last = ["rebuild-search", "clear-cache"].map { name in
             var next = job(name, #"{"import":\#(number)}"#)
             next.after = [summary.id]
@@ -51,7 +53,8 @@ enum DemoFlow {
 
     private static func job(_ name: String, _ details: String, id: JobID? = nil) -> NewJob {
         var job = NewJob(id: id, name: name)
-        (job.details, job.maxFailures) = (Array(details.utf8), 3)
+        job.details = Array(details.utf8)
+        job.maxFailures = 3
         return job
     }
 }

@@ -42,7 +42,8 @@ enum DemoOrders {
 
     private static func work(_ client: JobboardClient) async {
         var configuration = JobboardWorker.Configuration()
-        (configuration.concurrency, configuration.shutdown) = (4, .cancel)
+        configuration.concurrency = 4
+        configuration.shutdown = .cancel
         let silent = Logger(label: "jobboard.demo", factory: { _ in SwiftLogNoOpLogHandler() })
         let worker = JobboardWorker(board: client, name: "orders-worker-1", configuration: configuration, logger: silent)
         worker.register(names: ["order", "pack", "refund"]) { run in

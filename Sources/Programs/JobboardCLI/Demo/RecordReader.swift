@@ -3,13 +3,15 @@ import Glibc
 import BoardRules
 import WireFormat
 
-/// Reads the files in which the workers record their jobs, while they grow.
+/// Follows the files that the demo's workers append to with `jobboard work --record`. Each line is a JSON object with a job's
+/// uuid, fence and worker, which `DemoVerdict` checks.
 struct RecordReader {
     private struct Source {
         var path: String
+        /// The descriptor; -1 while the file isn't open.
         var file: Int32 = -1
         /// The beginning of a line whose end has not been written yet.
-        var rest: [UInt8] = []
+        var partialLine: [UInt8] = []
     }
 
     private var sources: [Source]
@@ -19,23 +21,23 @@ struct RecordReader {
         sources = paths.map { Source(path: $0) }
     }
 
-    /// Reads the lines that were written since the last call.
+    /// Adds the lines that were written since the last call to `records`. A file that can't be opened yet is skipped.
     mutating func readOn() throws(CommandFailure) {
         for offset in sources.indices {
             if sources[offset].file < 0 { sources[offset].file = open(sources[offset].path, O_RDONLY | O_CLOEXEC) }
             guard sources[offset].file >= 0 else { continue }
-            try readOn(offset)
+            try readNewLines(ofSource: offset)
         }
     }
 
-    private mutating func readOn(_ offset: Int) throws(CommandFailure) {
+    private mutating func readNewLines(ofSource offset: Int) throws(CommandFailure) {
         var piece = [UInt8](repeating: 0, count: 64 << 10)
         while true {
             let count = read(sources[offset].file, &piece, piece.count)
             guard count > 0 else { return }
-            sources[offset].rest += piece[..<count]
-            var lines = sources[offset].rest.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-            sources[offset].rest = Array(lines.removeLast())
+            sources[offset].partialLine += piece[..<count]
+            var lines = sources[offset].partialLine.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+            sources[offset].partialLine = Array(lines.removeLast())
             for line in lines { records.append(try Self.record(Array(line))) }
         }
     }

@@ -4,7 +4,8 @@ import Jobboard
 /// Looks for mistakes in the `--after-group` of a job that was just posted.
 enum GroupWait {
     /// Bounds the search for a cycle, which can therefore miss one.
-    private static let (maxReads, jobsPerGroup) = (16, 200)
+    private static let maxReads = 16
+    private static let jobsPerGroup = 200
 
     private enum Awaited: Hashable {
         case group(String)
@@ -23,7 +24,8 @@ enum GroupWait {
 
     /// A job that waits for the group, and for which `job` waits, directly or not.
     private static func waiter(for group: String, before job: Job, _ client: JobboardClient) async throws -> JobID? {
-        var (queue, seen) = (awaited(by: job)[...], Set<Awaited>())
+        var queue = awaited(by: job)[...]
+        var seen = Set<Awaited>()
         while seen.count < maxReads, let next = queue.popFirst() {
             guard seen.insert(next).inserted else { continue }
             for other in try await jobs(of: next, on: job.board, client) where other.state == .unclaimed {

@@ -27,7 +27,8 @@ struct ScheduleCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await options.withFlow { flow in
-                var (schedules, cursor) = ([ScheduleStatus](), nil as String?)
+                var schedules = [ScheduleStatus]()
+                var cursor = nil as String?
                 repeat {
                     let page = try await flow.schedules(cursor: cursor)
                     schedules += page.schedules

@@ -83,7 +83,8 @@ struct ScheduleSetCommand: AsyncParsableCommand {
     static func conflicts(in schedule: Schedule, times: [JobTimestamp]) -> [String] {
         let gaps: [Int64] = zip(times, times.dropFirst()).map { $1.milliseconds - $0.milliseconds }
         let interval = Duration.milliseconds(gaps.min() ?? Int64.max)
-        let (overlap, skips) = ("--overlap \(schedule.overlap.name)", schedule.overlap != .allow)
+        let overlap = "--overlap \(schedule.overlap.name)"
+        let skips = schedule.overlap != .allow
         let exceeds = "is longer than the \(interval.defaultValueDescription) between runs"
         var found: [String] = []
         if skips, schedule.catchUp == .all {

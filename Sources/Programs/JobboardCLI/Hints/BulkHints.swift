@@ -43,7 +43,9 @@ enum BulkHints {
             // An empty trash is routine, and cron mails any output.
             guard Console.isErrorTerminal else { return }
             let waiting = await jobs(.unclaimed, request, client)
-            guard waiting.contains(where: { $0.isStillDelayed }) else { return }
+            guard waiting.contains(where: { $0.isStillDelayed || request.action == .restore && $0.awaitsNextAttempt }) else {
+                return
+            }
             Console.warn("'\(request.action.name)' leaves delays alone; to end those: \(command(["set", "--now"], request))")
         case .set, .cancel:
             return

@@ -29,6 +29,10 @@ enum JobHints {
         return await unfinishedHook(of: job, client)
     }
 
+    static func wayToEndBackoff(of id: JobID, on board: String) -> String {
+        "to try its step again now: " + Suggestion.command(["set", "\(id)", "--now"], board: board)
+    }
+
     /// The end of the error for consuming a job that has no owner.
     static func wayToConsume(_ job: Job, as worker: String) -> String {
         guard job.state == .unclaimed, !job.isStillDelayed else { return "" }
@@ -77,6 +81,7 @@ enum JobHints {
             return "to stop it: \(job.command("cancel"))"
         case (.restore?, .unclaimed), (.none, .unclaimed):
             if job.isStillDelayed { return "to end its delay: \(job.command("set", "--now"))" }
+            if job.awaitsNextAttempt { return wayToEndBackoff(of: job.id, on: job.board) }
             return "to see why it is not running: \(job.command("explain"))"
         case (.set?, .trashed), (.none, .trashed):
             return "restore it first: \(job.command("restore"))"
@@ -93,6 +98,8 @@ extension Job {
     }
 
     var isStillDelayed: Bool { (notBefore?.milliseconds ?? 0) > JobTimestamp.now.milliseconds }
+
+    var awaitsNextAttempt: Bool { suspension?.step.name.hasPrefix(JobStep.attemptPrefix) == true }
 
     func command(_ verb: String, _ options: String...) -> String {
         Suggestion.command([verb, "\(id)"] + options, board: board)

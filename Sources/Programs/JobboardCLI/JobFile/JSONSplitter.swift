@@ -22,16 +22,14 @@ struct JSONSplitter {
     mutating func add(_ bytes: [UInt8]) throws(CommandFailure) -> [FileRecord] {
         var found: [FileRecord] = []
         for byte in bytes {
-            if byte > 0x20, record?.text.first == UInt8(ascii: "["), !isInArray, !isBroken { decideArray(byte, &found) }
+            if !byte.isBlank, record?.text.first == UInt8(ascii: "["), !isInArray, !isBroken { decideArray(byte, &found) }
             if record != nil, endsRecord(byte) { end(into: &found) }
             if record == nil { begin(byte) }
             if record != nil { take(byte) }
-            if byte > 0x20 { previous = (byte, place.line) }
+            if !byte.isBlank { previous = (byte, place.line) }
             place = byte == 0x0a ? (place.line + 1, 1) : (place.line, place.column + (byte & 0xc0 == 0x80 ? 0 : 1))
         }
-        if let record, record.text.count > FileRecord.longest {
-            throw .usage("line \(record.line): longer than \(FileRecord.longest) bytes")
-        }
+        try record?.requireBoundedLength()
         return found
     }
 
@@ -47,7 +45,10 @@ struct JSONSplitter {
     /// `byte` follows a `[`, which may also start a line such as `[INFO] done`.
     private mutating func decideArray(_ byte: UInt8, _ found: inout [FileRecord]) {
         if byte == UInt8(ascii: "{") || byte == UInt8(ascii: "]") {
-            (record, depth, isInArray, hasLinePerJob) = (nil, 0, true, false)
+            record = nil
+            depth = 0
+            isInArray = true
+            hasLinePerJob = false
         } else if previous.line < place.line {
             end(into: &found)
         } else {
@@ -62,7 +63,7 @@ struct JSONSplitter {
             return byte == UInt8(ascii: "{") && previous.line < place.line && !":[,".utf8.contains(previous.byte)
         }
         guard byte == UInt8(ascii: ",") || byte == UInt8(ascii: "{") || isInArray && byte == UInt8(ascii: "]") else {
-            isBroken = byte > 0x20 && !isInArray
+            isBroken = !byte.isBlank && !isInArray
             return false
         }
         hasLinePerJob = false
@@ -70,12 +71,15 @@ struct JSONSplitter {
     }
 
     private mutating func begin(_ byte: UInt8) {
-        guard byte > 0x20, byte != UInt8(ascii: ",") else { return }
+        guard !byte.isBlank, byte != UInt8(ascii: ",") else { return }
         if isInArray, byte == UInt8(ascii: "]") {
             isInArray = false
         } else {
             record = FileRecord(line: place.line, column: place.column)
-            (depth, isInString, isEscaped, isBroken) = (0, false, false, !"{[".utf8.contains(byte) && !isInArray)
+            depth = 0
+            isInString = false
+            isEscaped = false
+            isBroken = !"{[".utf8.contains(byte) && !isInArray
         }
     }
 
@@ -96,7 +100,7 @@ struct JSONSplitter {
 
     private mutating func end(into found: inout [FileRecord]) {
         guard var ended = record.take() else { return }
-        while ended.text.last ?? .max <= 0x20 { ended.text.removeLast() }
+        while ended.text.last?.isBlank == true { ended.text.removeLast() }
         found += Self.separated(ended)
     }
 
@@ -104,8 +108,8 @@ struct JSONSplitter {
     private static func separated(_ record: FileRecord) -> [FileRecord] {
         guard record.text.contains(0x0a) else { return [record] }
         let lines = record.text.split(separator: 0x0a, omittingEmptySubsequences: false).enumerated()
-            .filter { $0.element.contains { $0 > 0x20 } }
-        guard lines.allSatisfy({ $0.element.first { $0 > 0x20 } == UInt8(ascii: "{") }),
+            .filter { $0.element.contains { !$0.isBlank } }
+        guard lines.allSatisfy({ $0.element.first { !$0.isBlank } == UInt8(ascii: "{") }),
             (try? JSONReader.read(record.text, deepest: .max)) == nil
         else { return [record] }
         return lines.map { FileRecord(line: record.line + $0.offset, text: Array($0.element)) }

@@ -34,7 +34,7 @@ struct JobDefaults: Sendable {
         guard job.key != nil else { return }
         take(\.keyUntil, unless: "key_until", "key_for_ms")
         take(\.keyLasts, unless: "key_until", "key_for_ms")
-        take(\.onConflict, unless: "on_conflict")
+        take(\.chosenConflict, unless: "on_conflict")
         take(\.maxDelay, unless: "max_delay_ms")
     }
 

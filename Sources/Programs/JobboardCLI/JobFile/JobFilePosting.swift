@@ -17,7 +17,9 @@ struct JobFilePosting {
     /// What became of a batch.
     private struct Posted: Sendable {
         var answers: [PostedJob] = []
-        var losses: [FiledJob.Loss] = []
+        var remarks: [String] = []
+        var conflicts = 0
+        var dropped: [(item: Item, holder: Job)] = []
         var refusals: [(item: Item, reason: String)] = []
         /// Why the batch was not finished, and the first job that was not posted.
         var stop: (error: JobboardError, item: Item)?
@@ -35,23 +37,20 @@ struct JobFilePosting {
     var rules = RowRules()
     /// The number of jobs at the start of the file that are skipped.
     var skipped = 0
-    /// Trashes a posted job, with a reason. If it is set, trashed jobs stay trashed and complete ones are left out.
-    var trash: (@Sendable (Job, String?) async throws -> Void)?
-    /// Why the caller may not trash jobs. Known in advance, or trashed jobs would be posted and stay claimable.
-    var trashRefusal: JobboardError?
-    /// Set together with `trash`.
-    var workflows: ListedWorkflows?
+    /// Copies the jobs that have a state.
+    var listing: ListingCopy?
 
     func run() async throws {
         var reader = try JobFileReader(path, encoding: encoding, rules: rules, skipsBad: refused != nil)
-        reader.sortsListings = trash != nil
-        var (tally, printer) = (PostingTally(path: path, refused: refused, done: skipped), printer)
+        reader.gathersListings = listing != nil
+        var tally = PostingTally(path: path, refused: refused, done: skipped)
+        var printer = printer
         do {
-            if let workflows { try await reader.review(workflows.prepare) }
             try await post(&reader, &tally, &printer)
         } catch {
             tally.bar.clear()
             try printer?.finish()
+            if let interruption = error as? ListingCopy.Interruption { throw interruption.failure }
             throw tally.explained(CommandFailure(error), hasLinePerJob: reader.hasLinePerJob, name: rules.name)
         }
         tally.bar.clear()
@@ -69,7 +68,9 @@ struct JobFilePosting {
             async let posting = post(current)
             do { next = .success(try await nextBatch(&reader)) } catch { next = .failure(error) }
             let posted = try await posting
-            tally.add(posted.answers, posted.losses)
+            tally.add(posted.answers, posted.remarks)
+            tally.conflicts += posted.conflicts
+            for (item, holder) in posted.dropped { tally.drop(item, for: holder) }
             tally.done = posted.stop?.item.index ?? last.index + 1
             tally.nextLine = posted.stop?.item.line ?? last.line + 1 + last.text.count { $0 == 0x0a }
             if printer != nil { tally.bar.clear() }
@@ -83,9 +84,18 @@ struct JobFilePosting {
 
     /// Empty at the end of the file. Throws at a text that is not a job, unless those are to be set aside.
     private func nextBatch(_ reader: inout JobFileReader) async throws(CommandFailure) -> [Item] {
-        var (batch, bytes) = ([Item](), 0)
+        var batch = [Item]()
+        var bytes = 0
+        var hasListing = false
         do {
-            while batch.count < batchSize, bytes < Self.batchBytes, let item = try await reader.next() {
+            while reader.isInListing || batch.count < batchSize && bytes < Self.batchBytes {
+                guard let item = try await reader.next() else { break }
+                // A listing that is refused must not leave the jobs before it in doubt.
+                if item.isListed, !hasListing, !batch.allSatisfy(\.isBad) {
+                    reader.putBack(item)
+                    break
+                }
+                hasListing = hasListing || item.isListed
                 guard item.index >= skipped else { continue }
                 if refused == nil, case .failure(let error) = item.job {
                     throw CommandFailure(.usage, code: error.code.rawValue, "line \(item.line): \(error.message)")
@@ -102,16 +112,17 @@ struct JobFilePosting {
 
     /// A post is for one board, so each run of jobs with the same board is a post of its own.
     private func post(_ batch: [Item]) async throws -> Posted {
-        var (posted, run) = (Posted(), [(item: Item, filed: FiledJob)]())
-        for item in batch {
+        var posted = Posted()
+        var run = [(item: Item, filed: FiledJob)]()
+        if let listing, batch.contains(where: \.isListed) {
+            let outcome = try await listing.copy(batch.filter(\.isListed).compactMap { try? $0.job.get() })
+            posted = Posted(answers: outcome.answers, remarks: outcome.losses, conflicts: outcome.conflicts)
+        }
+        for item in batch where !item.isListed {
             switch item.job {
             case .failure(let error): posted.refusals.append((item, "\(error)"))
-            case .success(let filed) where filed.state == .complete && trash != nil: posted.losses.append(.result)
             case .success(let filed):
-                // A job with steps gets them, and goes to the trash, before its `on_trash` job is posted.
-                if let last = run.last,
-                    last.filed.board != filed.board || workflows != nil && (last.filed.steps ?? filed.steps) != nil
-                {
+                if let last = run.last, last.filed.board != filed.board {
                     try await post(run[...], &posted)
                     run = []
                 }
@@ -129,30 +140,12 @@ struct JobFilePosting {
     private func post(_ jobs: ArraySlice<(item: Item, filed: FiledJob)>, _ posted: inout Posted) async throws {
         guard posted.stop == nil, let first = jobs.first, let last = jobs.last?.item else { return }
         do {
-            if let trashRefusal, jobs.contains(where: { $0.filed.state == .trashed }) { throw trashRefusal }
-            var posts = jobs.map(\.filed)
-            if trash != nil {
-                // Also those that `ListedWorkflows` has not seen, since the file begins with other jobs.
-                for (offset, filed) in posts.enumerated() where filed.state == .trashed {
-                    posts[offset].job.disarmHook(posted: filed.hookJob)
+            let answers = try await repeating { try await send(jobs.map(\.filed.job), first.filed.board) }
+            for ((item, filed), answer) in zip(jobs, answers) {
+                posted.remarks += Self.remarks(about: filed, answer.job).map(\.rawValue)
+                if answer.duplicate, filed.mayMeetOtherWork, Self.differ(filed.job, answer.job) {
+                    posted.dropped.append((item, answer.job))
                 }
-            }
-            let answers = try await repeating { try await send(posts.map(\.job), first.filed.board) }
-            // Dependants first, so that each keeps its own reason for being in the trash.
-            for ((_, filed), answer) in zip(jobs, answers).reversed() {
-                posted.losses += filed.losses
-                if let board = filed.board, board != answer.job.board { posted.losses.append(.board) }
-                if filed.state != nil, answer.job.id != filed.job.id { posted.losses.append(.conflict) }
-                if filed.state == nil, answer.job.state == .trashed { posted.losses.append(.trashed) }
-                if let workflows, filed.steps != nil, !filed.losses.contains(.steps), answer.job.id == filed.job.id {
-                    try await repeating { try await workflows.write(filed, board: answer.job.board) }
-                    continue
-                }
-                guard filed.state == .trashed || filed.state == .complete else { continue }
-                if trash == nil { posted.losses.append(.end) }
-                // A duplicate with another id is the job that holds the key.
-                guard let trash, answer.job.state == .unclaimed, answer.job.id == filed.job.id else { continue }
-                try await repeating { try await trash(answer.job, filed.lastFailure) }
             }
             posted.answers += answers
         } catch var error as JobboardError {
@@ -171,6 +164,18 @@ struct JobFilePosting {
             try await post(jobs[..<middle], &posted)
             try await post(jobs[middle...], &posted)
         }
+    }
+
+    private static func remarks(about filed: FiledJob, _ job: Job) -> [PostingTally.Remark] {
+        (filed.hasIgnoredSchedule ? [.schedule] : []) + (filed.board ?? job.board != job.board ? [.board] : [])
+            + (job.state == .trashed ? [.trashed] : [])
+    }
+
+    /// As far as the answer shows: that of a complete job has no details.
+    private static func differ(_ post: NewJob, _ holder: Job) -> Bool {
+        guard !holder.isGone else { return false }
+        let isOtherDetails = !holder.details.isEmpty && JSONSyntax.compacted(holder.details) != JSONSyntax.compacted(post.details)
+        return holder.name != post.name || isOtherDetails
     }
 
     /// Tries again after errors that may be temporary.

@@ -11,6 +11,9 @@ struct JobFileReader: ~Copyable {
         var line: Int
         var text: [UInt8]
         var job: Result<FiledJob, JobboardError>
+
+        var isListed: Bool { (try? job.get())?.listed != nil }
+        var isBad: Bool { (try? job.get()) == nil }
     }
 
     private enum Format {
@@ -26,16 +29,15 @@ struct JobFileReader: ~Copyable {
     private var isAtEnd = false
     private let skipsBad: Bool
     private(set) var rules: RowRules
-    /// The rest of the file, once it was read to be sorted.
-    private var sorted: ArraySlice<Item>?
-    /// The first job, if `review` has read only that.
-    private var ahead: Item?
-    /// Whether to sort from the first listed job on, and not only from the first one with dependencies.
-    var sortsListings = false
+    /// The rest of the file, once a listed job was read.
+    private var rest: ArraySlice<Item>?
+    /// Whether to read the rest of the file at the first listed job. Its bad lines come first then, and its listed jobs next.
+    var gathersListings = false
 
     /// `skipsBad`: a file of no known format is a list of bad lines, not an error.
     init(_ path: String, encoding: TextDecoder.Encoding, rules: RowRules, skipsBad: Bool) throws(CommandFailure) {
-        (self.rules, self.skipsBad) = (rules, skipsBad)
+        self.rules = rules
+        self.skipsBad = skipsBad
         file = try LineFile(path, encoding: encoding)
     }
 
@@ -43,55 +45,26 @@ struct JobFileReader: ~Copyable {
 
     /// Whether the rest of the file, from any job's line on, is a file of jobs too.
     var hasLinePerJob: Bool {
-        if case .json(let splitter) = format { splitter.hasLinePerJob && file.isPlain && sorted == nil } else { false }
+        if case .json(let splitter) = format { splitter.hasLinePerJob && file.isPlain && rest == nil } else { false }
     }
 
-    /// A listing has its jobs by priority, so a job may come before one that it waits for. The rest of such a file is read at
-    /// once, and is returned in an order in which it can be posted.
+    /// Whether the next item belongs to a listing, which is copied as a whole.
+    var isInListing: Bool { rest?.first.map { $0.isListed || $0.isBad } ?? false }
+
     mutating func next() async throws(CommandFailure) -> Item? {
-        if let item = ahead.take() { return item }
-        if sorted != nil { return sorted?.popFirst() }
+        if rest != nil { return rest?.popFirst() }
         guard let first = try await nextInFile() else { return nil }
-        guard case .success(let filed) = first.job, filed.position != nil,
-            sortsListings || !filed.job.after.isEmpty || filed.job.afterGroup != nil
-        else { return first }
-        var rest = [first]
-        while let item = try await nextInFile() { rest.append(item) }
-        sorted = Self.inPostingOrder(rest)[...]
-        return sorted?.popFirst()
+        guard gathersListings, first.isListed else { return first }
+        var items = [first]
+        while let item = try await nextInFile() { items.append(item) }
+        var sorted = items.filter(\.isBad) + items.filter(\.isListed) + items.filter { !$0.isBad && !$0.isListed }
+        for offset in sorted.indices { sorted[offset].index = first.index + offset }
+        rest = sorted[...]
+        return rest?.popFirst()
     }
 
-    /// Reads the whole file if it starts with a listed job, and lets `change` see and replace all its jobs before any is posted.
-    mutating func review(_ change: ([FiledJob]) async throws -> [FiledJob]) async throws {
-        guard let first = try await next() else { return }
-        guard let rest = sorted else { return ahead = first }
-        var items = [first] + rest
-        var changed = try await change(items.compactMap { try? $0.job.get() })[...]
-        for offset in items.indices {
-            if case .success = items[offset].job, let job = changed.popFirst() { items[offset].job = .success(job) }
-        }
-        sorted = items[...]
-    }
-
-    /// Board by board. What is not from a listing comes last, in its order.
-    private static func inPostingOrder(_ items: [Item]) -> [Item] {
-        var (boards, others) = ([String: [(position: UInt64, item: Item, job: NewJob)]](), [Item]())
-        for item in items {
-            if case .success(let filed) = item.job, let position = filed.position {
-                boards[filed.board ?? "", default: []].append((position, item, filed.job))
-            } else {
-                others.append(item)
-            }
-        }
-        var ordered: [Item] = []
-        for name in boards.keys.sorted() {
-            let listed = boards[name, default: []].sorted { $0.position < $1.position }
-            ordered += PostingOrder.of(listed.map(\.job)).map { listed[$0].item }
-        }
-        ordered += others
-        for offset in ordered.indices { ordered[offset].index = items[offset].index }
-        return ordered
-    }
+    /// Takes back the listed job that `next` has returned last.
+    mutating func putBack(_ item: Item) { rest = [item] + (rest ?? []) }
 
     private mutating func nextInFile() async throws(CommandFailure) -> Item? {
         while records.isEmpty, !isAtEnd {
@@ -103,6 +76,7 @@ struct JobFileReader: ~Copyable {
         count += 1
         let job: Result<FiledJob, JobboardError>
         do throws(JobboardError) { job = .success(try read(record)) } catch { job = .failure(error) }
+        if let doubt = rules.doubt { throw .usage("line \(table?.header.line ?? record.line): \(doubt)") }
         return Item(index: count - 1, line: record.line, text: record.text, job: job)
     }
 
@@ -130,16 +104,23 @@ struct JobFileReader: ~Copyable {
         var isTable = false
         // A title above JSON is no header.
         let hasJSON = lines.prefix(JobTable.maxTitleLines + 1).contains { $0.starts(with: "{\"".utf8) }
+        let isAllRead = isAtEnd || text.count > FileRecord.longest
+        var search = HeaderSearch(needsName: rules.name == nil || hasJSON, isAtEnd: isAllRead)
         for (index, line) in lines.prefix(JobTable.maxTitleLines + 1).enumerated() {
             let start = Array(line.lazy.filter { $0 > 0x20 }.prefix(2))
             if start.first == UInt8(ascii: "{") || ["[", "[{", "[]"].contains(String(decoding: start, as: UTF8.self)) {
                 format = .json(JSONSplitter())
                 return text
             }
-            guard line.endIndex < text.count || isAtEnd || text.count > FileRecord.longest else { return nil }
-            if let table = try JobTable(line: line, number: index + 1, needsName: rules.name == nil || hasJSON, rules: rules) {
-                format = .table(table, RowSplitter(separator: table.separator, firstLine: index + 1))
-                return Array(text[line.endIndex...])
+            guard line.endIndex < text.count || isAllRead else { return nil }
+            switch try search.look(at: text[line.startIndex...], line: index + 1) {
+            case .noHeader: break
+            case .needsMoreText: return nil
+            case .header(let header, let separator):
+                let table = try JobTable(header: header, separator: separator, rules: rules)
+                let lastLine = header.line + header.text.count { $0 == 0x0a }
+                format = .table(table, RowSplitter(separator: separator, firstLine: lastLine))
+                return Array(text.dropFirst(line.startIndex + header.text.count))
             }
             isTable = isTable || !start.isEmpty
         }
@@ -152,6 +133,7 @@ struct JobFileReader: ~Copyable {
     }
 
     private mutating func read(_ record: FileRecord) throws(JobboardError) -> FiledJob {
+        if let defect = record.defect { throw JobboardError(.invalidArgument, defect) }
         let text = try table?.json(record) ?? record.text
         let value: JSONValue
         do {
@@ -159,6 +141,6 @@ struct JobFileReader: ~Copyable {
         } catch {
             throw JobboardError(.invalidArgument, "invalid JSON: \(error.message)")
         }
-        return try rules.job(value, of: text, titles: table?.titles)
+        return try rules.job(value, of: text, in: table)
     }
 }

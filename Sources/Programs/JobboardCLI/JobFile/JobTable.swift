@@ -24,25 +24,18 @@ struct JobTable {
     let header: FileRecord
     private let columns: [Column]
 
-    /// Nil if the line is no header: it is empty, a fence or Excel's `sep=`, or it lacks a needed column called `name`.
-    init?(line: ArraySlice<UInt8>, number: Int, needsName: Bool, rules: RowRules) throws(CommandFailure) {
-        guard !line.starts(with: "sep=".utf8), !line.starts(with: "```".utf8),
-            line.contains(where: { $0 > 0x20 && !",;|".utf8.contains($0) })
-        else { return nil }
-        var best: (separator: UInt8, row: FileRecord)?
-        for separator in ",;\t|".utf8 {
-            var splitter = RowSplitter(separator: separator, firstLine: number)
-            guard let row = try? splitter.add(line + [0x0a]).first, row.cells.count > best?.row.cells.count ?? 0,
-                !needsName || row.cells.contains(where: { Spelling.word(String(decoding: $0, as: UTF8.self)) == "name" })
-            else { continue }
-            best = (separator, row)
-        }
-        guard let best else { return nil }
-        (separator, header) = best
+    init(header: FileRecord, separator: UInt8, rules: RowRules) throws(CommandFailure) {
+        self.header = header
+        self.separator = separator
+        let number = header.line
+        if let defect = header.defect { throw .usage("line \(number): \(defect)") }
         var keys: Set<String> = []
         var columns: [Column] = []
         for cell in header.cells {
             guard let title = String(validating: cell, as: UTF8.self) else { throw .usage("line \(number): \(Self.notUTF8)") }
+            guard rules.name == nil || !Self.isData(Spelling.trimmed(title)) else {
+                throw .usage("line \(number): \"\(title)\" looks like data; add a header, or rename that column")
+            }
             let (column, key) = Self.column(Spelling.trimmed(title), rules)
             guard key.isEmpty || keys.insert(key).inserted else { throw .usage("line \(number): two columns are \"\(key)\"") }
             columns.append(column)
@@ -51,6 +44,12 @@ struct JobTable {
     }
 
     private static let notUTF8 = "the text is not UTF-8; save it as \"CSV UTF-8\", or pass --encoding windows-1252"
+
+    /// An email address, a URL or a uuid.
+    private static func isData(_ title: String) -> Bool {
+        let isAddress: Bool = title.drop { $0 != "@" }.contains(".") && title.first != "@" || title.firstRange(of: "://") != nil
+        return isAddress && !title.contains(" ") || JobID(parsing: title) != nil
+    }
 
     private static func column(_ title: String, _ rules: RowRules) -> (Column, key: String) {
         let word = Spelling.word(title)
@@ -64,11 +63,12 @@ struct JobTable {
 
     /// False for a repeated header, as in files that were joined, and for the rules and fences of Markdown.
     func isJob(_ row: FileRecord) throws(CommandFailure) -> Bool {
+        if row.misquoting != nil { return true }
         if row.text.starts(with: "```".utf8) || row.text.count > 2 && row.text.allSatisfy("-:| ".utf8.contains) { return false }
         // A header with another separator is a single cell.
         let cells =
             row.cells.count > 1
-            ? row.cells : row.cells.flatMap { $0.split(whereSeparator: ",;\t|".utf8.contains).map(Array.init) }
+            ? row.cells : row.cells.flatMap { $0.split(whereSeparator: HeaderSearch.separators.contains).map(Array.init) }
         guard cells.contains(where: { $0.count < 12 && Self.word($0) == "name" }) else {
             // In a single column, a value may well equal the header.
             return cells.count == 1 || cells != header.cells
@@ -89,18 +89,29 @@ struct JobTable {
     /// The titles of the columns that go into the details.
     var detailColumns: [String] { columns.compactMap { if case .detail(let title) = $0 { title } else { nil } } }
 
+    /// A table that was made of a listing lacks what a copy of such a job needs.
+    private static let listedStates: Set<String> = ["CLAIMED", "COMPLETE", "TRASHED"]
+
+    private var hasIDs: Bool { columns.contains { if case .field("uuid", _) = $0 { true } else { false } } }
+
     func json(_ row: FileRecord) throws(JobboardError) -> [UInt8] {
-        var (job, extras, details) = (JSONWriter(), JSONWriter(), [UInt8]?.none)
+        try requireJob(row)
+        var job = JSONWriter()
+        var extras = JSONWriter()
+        var details = [UInt8]?.none
         job.beginObject()
         extras.beginObject()
         for (index, cell) in row.cells.enumerated() {
             guard let text = String(validating: cell, as: UTF8.self) else { throw Self.invalid(Self.notUTF8) }
             switch index < columns.count ? columns[index] : .unnamed {
+            case .detail(let title) where Self.listedStates.contains(text) && Spelling.word(title) == "state" && hasIDs:
+                throw Self.invalid(
+                    "this \(text) job would run again; post the output of 'list -o jsonl', or rename the column \"\(title)\"")
             case .detail(let title): extras.field(title, text)
             case .plain(let title): job.field(title, text)
             case _ where text.isEmpty: break
             case .name(let title, let given): if text != given { job.field(title, text) }
-            case .unnamed: throw Self.invalid("column \(index + 1) has no header; put quotes around cells with a separator")
+            case .unnamed: break
             case .field("details", _): details = try Self.checked(cell, "details")
             case .field(let key, let kind): try Self.write(text, key, kind, to: &job)
             case .duration(let key):
@@ -117,6 +128,32 @@ struct JobTable {
         }
         job.endObject()
         return job.bytes
+    }
+
+    /// Throws for cells without a column, and for the rows that spreadsheets have above and below their data.
+    private func requireJob(_ row: FileRecord) throws(JobboardError) {
+        for (index, cell) in row.cells.enumerated() where !cell.isEmpty {
+            guard case .unnamed = index < columns.count ? columns[index] : .unnamed else { continue }
+            throw Self.invalid(
+                "column \(index + 1) has no header; put quotes around cells with a separator, and the header first"
+            )
+        }
+        // Quotes say that a cell is meant as it is.
+        guard let first = row.cells.first(where: { !$0.isEmpty }), row.text.firstRange(of: [0x22] + first) == nil else { return }
+        let texts = row.cells.lazy.filter { !$0.isEmpty }.map { String(decoding: $0, as: UTF8.self) }
+        let label = String(decoding: first, as: UTF8.self)
+        let isTotal =
+            Self.totals.contains(label) && texts.count > 1 && !texts.dropFirst().contains { $0.contains(where: \.isLetter) }
+        let isFirstRow = row.line == header.line + 1 && row.cells[0].isEmpty
+        guard isTotal || isFirstRow && texts.allSatisfy(Self.isUnit) else { return }
+        throw Self.invalid("this looks like a row of \(isTotal ? "totals" : "units"); remove it, or put \(label) in quotes")
+    }
+
+    private static let totals: Set<String> = ["Total", "Total:", "TOTAL", "Totals", "Subtotal", "Grand Total", "Summe", "Gesamt"]
+
+    private static func isUnit(_ text: String) -> Bool {
+        text.allSatisfy { $0.isCurrencySymbol || $0 == "%" }
+            || text.hasPrefix("(") && text.hasSuffix(")") && !text.contains(where: \.isNumber)
     }
 
     private func merged(_ details: [UInt8]?, _ extras: [UInt8]) throws(JobboardError) -> [UInt8]? {

@@ -11,6 +11,15 @@ struct ListedFields {
 
     var json: [UInt8] { Array(text[value.range]) }
 
+    var id: JobID? { value.string.flatMap { JobID(spelled: $0) } }
+
+    func without(_ keys: Set<String>) -> ListedFields {
+        guard let members = value.members, members.contains(where: { keys.contains($0.name) }) else { return self }
+        let rest = RowRules.object(members.filter { !keys.contains($0.name) }, of: text)
+        return (try? JSONReader.read(rest, deepest: JSONSyntax.maxEnclosingDepth)).map { ListedFields(value: $0, text: rest) }
+            ?? self
+    }
+
     subscript(key: String) -> ListedFields? {
         value.members?.first { $0.name == key && !$0.value.isNull }.map { ListedFields(value: $0.value, text: text) }
     }
@@ -31,15 +40,23 @@ struct ListedFields {
     func time(_ key: String) -> JobTimestamp? { self[key]?.value.string.flatMap { RFC3339.parse($0) } }
 
     func step() throws(JobboardError) -> JobStep {
-        let (kindName, stateName) = (try string("kind"), try string("state"))
+        let kindName = try string("kind")
+        let stateName = try string("state")
         guard let kind = JobStep.Kind.allCases.first(where: { $0.name == kindName }) else { throw Self.invalid("kind") }
         guard let state = JobStep.State.allCases.first(where: { $0.name == stateName }) else { throw Self.invalid("state") }
         var step = JobStep(try string("name"), kind, startedOn: time("started_on") ?? Self.anyTime)
-        (step.state, step.value, step.endedOn) = (state, self["value"]?.json ?? [], time("ended_on"))
-        (step.order, step.race, step.runMilliseconds) = (number("order"), UInt16(clamping: number("race")), number("duration_ms"))
+        step.state = state
+        step.value = self["value"]?.json ?? []
+        step.endedOn = time("ended_on")
+        step.order = number("order")
+        step.race = UInt16(clamping: number("race"))
+        step.runMilliseconds = number("duration_ms")
         step.digest = self["digest"]?.value.string.flatMap { UInt64($0, radix: 16) } ?? 0
-        (step.isUnhandled, step.isHandled) = (isTrue("unhandled"), isTrue("handled"))
+        step.isUnhandled = isTrue("unhandled")
+        step.isHandled = isTrue("handled")
+        step.isLate = isTrue("late")
         if kind == .signal { step.subject = .signal(try string("signal")) }
+        step.origin.request = self["request"]?.value.string
         if let name = self["attempt_of"]?.value.string { step.subject = .attempt(name) }
         guard self["until"] != nil || kind == .sleep else { return step }
         guard let until = time("until") else { throw Self.invalid("until") }
@@ -50,7 +67,9 @@ struct ListedFields {
     /// Of a job.
     func signals() throws(JobboardError) -> [JobSignal] {
         try list("signals").map { (signal: ListedFields) throws(JobboardError) -> JobSignal in
-            JobSignal(try signal.string("name"), value: signal["value"]?.json ?? [], sentOn: Self.anyTime)
+            var read = JobSignal(try signal.string("name"), value: signal["value"]?.json ?? [], sentOn: Self.anyTime)
+            read.origin.request = signal["request"]?.value.string
+            return read
         }
     }
 
@@ -90,11 +109,14 @@ extension Job {
         }
         var workflow = JobWorkflow.Values()
         for step in steps where !step.isTrue("late") { workflow.steps.append(try step.step()) }
-        (workflow.inbox, workflow.errorRecording) = (try job.signals(), job.errorRecording)
+        workflow.inbox = try job.signals()
+        workflow.errorRecording = job.errorRecording
         let rare = RareFields.changing(nil) { fields in
-            (fields.lastProgress, fields.traceparent) = (job["last_progress"]?.json, job["traceparent"]?.value.string)
+            fields.lastProgress = job["last_progress"]?.json
+            fields.traceparent = job["traceparent"]?.value.string
             fields.extras = JobExtras.changing(nil) { extras in
-                (extras.group, extras.scheduledFor) = (job["group"]?.value.string, job.time("scheduled_for"))
+                extras.group = job["group"]?.value.string
+                extras.scheduledFor = job.time("scheduled_for")
                 extras.checkpoint = job["checkpoint"]?.json
             }
         }

@@ -5,6 +5,14 @@ import Primitives
 
 /// Counts what became of a file's jobs, and tells the user.
 struct PostingTally {
+    /// What the user should know about a job.
+    enum Remark: String {
+        case schedule = "posted only once: \"schedule\" is ignored; see 'jobboard schedule set'"
+        case complete = "left out because complete; a row without \"state\" and \"uuid\" is a new job"
+        case board = "posted to the board from --board or JOBBOARD_BOARD instead of the listed one"
+        case trashed = "won't run: a cancelled or failed job has the same uuid or key, or is a dependency"
+    }
+
     /// At most this many refused jobs are reported individually.
     private static let maxListedRefusals = 10
 
@@ -15,14 +23,21 @@ struct PostingTally {
     var nextLine = 1
     var bar = ProgressBar()
     private var counts = (posted: 0, duplicates: 0, refused: 0)
-    private var losses: [FiledJob.Loss: Int] = [:]
+    /// The listed jobs that were left out because of their keys.
+    var conflicts = 0
+    private var remarks: [String: Int] = [:]
     /// The jobs that were posted after an unknown group, and one such group.
     private var unawaited = (jobs: 0, group: "")
     /// The jobs that expire before their delay ends, and one of them.
     private var expiring: (jobs: Int, example: Job?) = (0, nil)
+    private var dropped: (rows: Int, first: String?) = (0, nil)
     private let start = ContinuousClock.now
 
-    init(path: String, refused: RefusedLines?, done: Int) { (self.path, self.refused, self.done) = (path, refused, done) }
+    init(path: String, refused: RefusedLines?, done: Int) {
+        self.path = path
+        self.refused = refused
+        self.done = done
+    }
 
     static func name(of path: String) -> String { path == "-" ? "standard input" : path }
 
@@ -30,7 +45,7 @@ struct PostingTally {
         "\(Figures.grouped(number)) \(noun)\(number == 1 ? "" : "s")"
     }
 
-    mutating func add(_ answers: [PostedJob], _ lost: [FiledJob.Loss]) {
+    mutating func add(_ answers: [PostedJob], _ remarked: [String]) {
         let duplicates = answers.count(where: \.duplicate)
         counts.posted += answers.count - duplicates
         counts.duplicates += duplicates
@@ -38,7 +53,7 @@ struct PostingTally {
             unawaited = (unawaited.jobs + 1, answer.job.parentGroup ?? "")
         }
         for answer in answers where !answer.duplicate && answer.job.expiresUnseen { expiring = (expiring.jobs + 1, answer.job) }
-        for loss in lost { losses[loss, default: 0] += 1 }
+        for remark in remarked { remarks[remark, default: 0] += 1 }
     }
 
     /// `header`: of a table, without which its rows can't be posted again.
@@ -60,14 +75,19 @@ struct PostingTally {
         if let size { bar.draw(done: bytes, of: size, remark) } else { bar.draw(remark) }
     }
 
-    /// Throws if any job was refused.
+    /// Notes a row that was dropped in favour of a job with another name or other details.
+    mutating func drop(_ item: JobFileReader.Item, for holder: Job) {
+        let field = (try? item.job.get())?.job.id == holder.id ? "uuid" : "key"
+        dropped = (dropped.rows + 1, dropped.first ?? "job \(holder.id) has the \"\(field)\" of line \(item.line)")
+    }
+
+    /// Throws if any job was refused or dropped.
     func finish(notes: [String]) throws(CommandFailure) {
-        let (posted, duplicates) = (Self.count(counts.posted, "job"), Self.count(counts.duplicates, "duplicate"))
+        let posted = Self.count(counts.posted, "job")
+        let duplicates = Self.count(counts.duplicates, "duplicate")
         Console.note("posted \(posted) (\(duplicates)) in \(Figures.fixed(seconds, 1)) s, \(rate)")
         for note in notes { Console.note(Console.printable(note)) }
-        for loss in FiledJob.Loss.allCases {
-            if let count = losses[loss] { Console.note("\(Self.count(count, "job")) \(loss.rawValue)") }
-        }
+        for (remark, count) in remarks.sorted(by: { $0.key < $1.key }) { Console.note("\(Self.count(count, "job")) \(remark)") }
         if unawaited.jobs > 0 {
             let jobs = Self.count(unawaited.jobs, "job")
             Console.warn("\(jobs) will not wait for \"after_group\": no job is known in that group, such as \(unawaited.group)")
@@ -75,7 +95,13 @@ struct PostingTally {
         if let job = expiring.example, let example = JobHints.expiry(of: job) {
             Console.warn("\(Self.count(expiring.jobs, "job")) will expire; for example, \(example)")
         }
-        if losses[.conflict] != nil { throw CommandFailure(.refused, code: "duplicate", "not all listed jobs were copied") }
+        if conflicts > 0 { throw .notCopied(conflicts) }
+        if let first = dropped.first {
+            throw CommandFailure(
+                .refused, code: "duplicate",
+                "\(Self.count(dropped.rows, "row")) not posted: \(first), but is other work; rename that column if it is data, "
+                    + "or pass --on-conflict same")
+        }
         guard counts.refused > 0, let refused else { return }
         let count = Figures.grouped(counts.refused)
         throw CommandFailure(.refused, code: "refused", "\(count) lines were refused; they are in \(refused.path)")
@@ -88,14 +114,15 @@ struct PostingTally {
             failure.message += "; nothing was posted"
         } else if hasLinePerJob, nextLine > 1 {
             failure.message += "; all lines before line \(nextLine) are posted; continue from line \(nextLine)"
-            let (word, hasDash) = (name.map { " " + ShellWord.quoted($0) } ?? "", ShellWord.hasDash(name ?? ""))
+            let word = name.map { " " + ShellWord.quoted($0) } ?? ""
+            let hasDash = ShellWord.hasDash(name ?? "")
             let post = hasDash ? "post --from - --\(word)" : "post\(word) --from -"
             let command = "tail -n +\(nextLine) \(ShellWord.path(path)) | jobboard \(post)"
             if path != "-" { failure.message += ": \(command) (with the same options)" }
         } else {
             failure.message += "; the first \(done) jobs are posted; continue with --skip \(done)"
         }
-        if refused == nil, [.usage, .refused].contains(failure.status), failure.code != "usage" {
+        if refused == nil, [.usage, .refused].contains(failure.status), !["usage", "refused"].contains(failure.code) {
             failure.message += "; --skip-bad FILE writes refused lines to a file and continues"
         }
         // Posted again, a job without a uuid would be there twice.

@@ -15,23 +15,39 @@ struct RowRules: Sendable {
         "steps_version", "overcome_failures", "lost_signals", "warnings", "may_be_outdated", "claimed_on", "strict", "held",
     ])
     private static let jobWords = Set(knownKeys.union(optionKeys).map(letters))
+    /// The options whose names an export may have for its own columns.
+    private static let everydayWords: Set<String> = [
+        "key", "priority", "group", "tags", "board", "book", "delay", "lease", "after",
+    ]
     private static let maxNotedKeys = 30
 
     /// The name of all jobs; nil if each has its own.
     let name: String?
     let isAllDetails: Bool
+    /// The user has said that rows may set options.
+    var allowsOptions = false
+    /// The user has said what is to happen if a key is taken.
+    var knowsConflicts = false
+    /// Why no row can be read until the user says what a key means.
+    private(set) var doubt: String?
     private let defaults: JobDefaults?
     private var uses: [Use: [String]] = [:]
 
     init(name: String? = nil, isAllDetails: Bool = false, defaults: JobDefaults? = nil) {
-        (self.name, self.isAllDetails, self.defaults) = (name, isAllDetails, defaults)
+        self.name = name
+        self.isAllDetails = isAllDetails
+        self.defaults = defaults
     }
 
-    /// `titles`: the header of the row's table.
-    mutating func job(_ row: JSONValue, of text: [UInt8], titles: [String]? = nil) throws(JobboardError) -> FiledJob {
-        var (row, text, data) = (row, text, [UInt8]())
+    mutating func job(_ row: JSONValue, of text: [UInt8], in table: JobTable? = nil) throws(JobboardError) -> FiledJob {
+        let titles = table?.titles
+        var hasData = table?.detailColumns.isEmpty == false
+        var row = row
+        var text = text
+        var data = [UInt8]()
         if isAllDetails {
-            (data, text) = (Array(text[row.range]), Array("{}".utf8))
+            data = Array(text[row.range])
+            text = Array("{}".utf8)
         } else if name != nil, let members = row.members, !Self.isListed(members) {
             if let other = otherName(in: members), Self.arePlainlyOfJob(titles ?? members.map(\.name)) {
                 throw JobboardError(
@@ -39,6 +55,8 @@ struct RowRules: Sendable {
                     "this is a job called \"\(other)\", not \"\(name ?? "")\"; if the rows are all data, pass --as-details")
             }
             let keys = dataKeys(of: members)
+            hasData = hasData || !keys.isEmpty
+            if hasData, !allowsOptions { doubt = Self.doubt(about: titles ?? members.map(\.name), isTable: table != nil) }
             if !keys.isEmpty {
                 data = Self.object(members.filter { keys.contains($0.name) }, of: text)
                 text = Self.object(members.filter { !keys.contains($0.name) }, of: text)
@@ -53,7 +71,18 @@ struct RowRules: Sendable {
             throw name == nil ? error : JobboardError(error.code, "\(error.message); if the rows are all data, pass --as-details")
         }
         defaults?.apply(to: &filed.job, from: row)
+        filed.mayMeetOtherWork = hasData && !knowsConflicts && row.members?.contains { $0.name == "on_conflict" } == false
         return filed
+    }
+
+    /// Nil if no key could be data as well as an option, or if another key shows that the rows were written as jobs.
+    private static func doubt(about keys: [String], isTable: Bool) -> String? {
+        let words = isTable ? keys.map { Spelling.word($0) } : keys
+        guard let offset = words.firstIndex(where: everydayWords.contains) else { return nil }
+        let options = words.filter { optionKeys.contains($0) || optionKeys.contains($0 + "_ms") }
+        guard !options.contains(where: { $0 == "details" || $0.contains("_") }) else { return nil }
+        return "the \(isTable ? "column" : "key") \"\(keys[offset])\" may be data, or set the jobs' \(words[offset]); "
+            + "pass --as-details or --as-options"
     }
 
     /// For the user, since a key may have been meant in another way.
@@ -85,10 +114,11 @@ struct RowRules: Sendable {
 
     private static func letters(_ key: String) -> String { Spelling.word(key).filter { $0 != "_" } }
 
-    /// Keys that only the board sets, such as `owner`, are ignored in a job, but are data beside other data.
+    /// Keys that only the board sets, such as `owner`, are ignored in a job that has its name or details, unless it has data.
     private mutating func dataKeys(of members: [JSONValue.Member]) -> Set<String> {
         let isOtherName = members.contains { $0.name == "name" && $0.value.string != name }
-        let hasData = uses[.detail] != nil || isOtherName || members.contains { !Self.knownKeys.contains($0.name) }
+        let isJob = members.contains { $0.name == "name" || $0.name == "details" }
+        let hasData = !isJob || uses[.detail] != nil || isOtherName || members.contains { !Self.knownKeys.contains($0.name) }
         var keys: Set<String> = []
         for key in members.map(\.name) where key != "details" && (key != "name" || isOtherName) {
             let use: Use = key != "name" && Self.optionKeys.contains(key) ? .option : hasData ? .detail : .ignored
@@ -99,7 +129,7 @@ struct RowRules: Sendable {
         return keys
     }
 
-    private static func object(_ members: [JSONValue.Member], of text: [UInt8]) -> [UInt8] {
+    static func object(_ members: [JSONValue.Member], of text: [UInt8]) -> [UInt8] {
         var writer = JSONWriter()
         writer.beginObject()
         for member in members {

@@ -17,7 +17,8 @@ struct RowSplitter {
 
     init(separator: UInt8, firstLine: Int = 1) {
         self.separator = separator
-        (line, row) = (firstLine, FileRecord(line: firstLine))
+        line = firstLine
+        row = FileRecord(line: firstLine)
     }
 
     mutating func add(_ bytes: some Sequence<UInt8>) throws(CommandFailure) -> [FileRecord] {
@@ -26,25 +27,27 @@ struct RowSplitter {
             if byte == 0x0a { line += 1 }
             if byte == 0x0a, state != .quoted {
                 endCell()
-                if row.cells.contains(where: { !$0.isEmpty }) { rows.append(row) }
+                if row.misquoting != nil || row.cells.contains(where: { !$0.isEmpty }) { rows.append(row) }
                 row = FileRecord(line: line)
                 continue
             }
             row.text.append(byte)
-            try take(byte)
+            take(byte)
         }
-        guard row.text.count <= FileRecord.longest else {
-            throw .usage("line \(row.line): longer than \(FileRecord.longest) bytes; is a closing quote missing?")
-        }
+        try row.requireBoundedLength()
         return rows
     }
 
     mutating func finish() throws(CommandFailure) -> [FileRecord] {
-        guard state != .quoted else { throw .usage("line \(row.line): a closing quote is missing") }
+        if state == .quoted {
+            row.misquoting = "a closing quote is missing"
+            if row.text.last == 0x0a { row.text.removeLast() }
+            state = .afterQuote
+        }
         return try add([0x0a])
     }
 
-    private mutating func take(_ byte: UInt8) throws(CommandFailure) {
+    private mutating func take(_ byte: UInt8) {
         switch (state, byte) {
         case (.quoted, UInt8(ascii: "\"")): state = .afterQuote
         case (.quoted, _): cell.append(byte)
@@ -53,9 +56,10 @@ struct RowSplitter {
         case (.afterQuote, UInt8(ascii: "\"")):
             cell.append(byte)
             state = .quoted
-        case (.start, ...0x20), (.afterQuote, ...0x20): break
+        case (.start, _) where byte.isBlank, (.afterQuote, _) where byte.isBlank: break
         case (.afterQuote, _):
-            throw .usage("line \(row.line): text follows a closing quote; put the whole cell in quotes, and double those in it")
+            row.misquoting = "text follows a closing quote; put the whole cell in quotes, and double those in it"
+            fallthrough
         default:
             cell.append(byte)
             state = .bare
@@ -63,8 +67,9 @@ struct RowSplitter {
     }
 
     private mutating func endCell() {
-        while state == .bare, cell.last ?? .max <= 0x20 { cell.removeLast() }
+        while state == .bare, cell.last?.isBlank == true { cell.removeLast() }
         row.cells.append(cell)
-        (cell, state) = ([], .start)
+        cell = []
+        state = .start
     }
 }

@@ -35,7 +35,8 @@ struct MemberChangeCost {
     }
 
     private func lowerLimits(_ part: ArchivePart) -> String? {
-        let (old, future) = (keepers(leaving, part).filter { $0.limits.bytes > 0 }, keepers(wanted, part))
+        let old = keepers(leaving, part).filter { $0.limits.bytes > 0 }
+        let future = keepers(wanted, part)
         guard let bytes = future.map(\.limits.bytes).max(), let largest = old.max(by: { $0.limits.bytes < $1.limits.bytes })
         else { return nil }
         // An unknown age may be any.
@@ -57,13 +58,13 @@ struct MemberChangeCost {
     private func effect(_ part: ArchivePart, on holder: NodeStatus, _ future: [Keeper], bytes: UInt64, age: UInt64) -> String {
         guard bytes > 0 else { return "the cluster drops all \(part.contents)" }
         let used = holder.budget(for: part)?.used ?? 0
-        let first = max(view.archive[part].first, holder.archive[part].details?.oldestHeld ?? 0, 1)
+        let first = max(view.archive[part].first, holder.archive[part].diagnostics?.oldestReadable ?? 0, 1)
         // A present voter with the future limits shows exactly what they leave.
         let model = future.first {
             voters.contains($0.node.node) && $0.limits.bytes == bytes && ($0.limits.age ?? .max) == age
                 && $0.node.archive[part].missing == 0 && !$0.node.archive[part].isShort
         }?.node
-        if let model, let oldest = model.archive[part].details?.oldestHeld, oldest > first {
+        if let model, let oldest = model.archive[part].diagnostics?.oldestReadable, oldest > first {
             let since = part == .finished ? model.finishedSince.map { ", consumed before \(RFC3339.text($0))" } : nil
             return "the cluster drops those of \(RangeSet(first..<oldest).asPositions)\(since ?? "")"
         }

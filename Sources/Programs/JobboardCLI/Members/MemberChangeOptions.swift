@@ -76,7 +76,8 @@ struct MemberChangeOptions: ParsableArguments {
     private func check(_ change: MemberChange, adding added: [UInt64], within limit: Duration, _ watch: inout Watch) async throws
     {
         let start = ContinuousClock.now
-        var (deadline, told) = (start + Self.refusalTimeout, "")
+        var deadline = start + Self.refusalTimeout
+        var told = ""
         while true {
             do {
                 try await send(MemberChange(voters: change.voters, seen: change.seen, isDryRun: true), watch.client)
@@ -140,7 +141,8 @@ struct MemberChangeOptions: ParsableArguments {
 
     /// Waits as long as the cluster has a leader, since catching up can take any time.
     private func wait(for change: MemberChange, _ watch: inout Watch) async throws {
-        var (heard, told) = (ContinuousClock.now, (line: "", at: ContinuousClock.now))
+        var heard = ContinuousClock.now
+        var told = (line: "", at: ContinuousClock.now)
         while true {
             if let leader = ClusterStatus.bestInformed(await watch.serving()), leader.role == .leader,
                 let members = leader.membership

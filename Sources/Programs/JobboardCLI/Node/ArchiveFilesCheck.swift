@@ -6,7 +6,7 @@ import WireFormat
 
 /// What `log verify` says about the archive's files.
 struct ArchiveFilesCheck {
-    private var parts: [(part: ArchivePart, found: JournalInspection)] = []
+    private var parts: [(part: ArchivePart, found: ArchivePartInspection)] = []
     private var withoutFiles: [(part: ArchivePart, isRebuilt: Bool)] = []
     /// Why the files could not be checked.
     private var failure: String?
@@ -32,7 +32,7 @@ struct ArchiveFilesCheck {
         var lines = failure.map { ["the archive can't be checked: \($0)"] } ?? []
         for (part, found) in parts {
             let files = "\(Figures.grouped(found.files)) file\(found.files == 1 ? "" : "s") (\(Figures.bytes(found.bytes)))"
-            lines.append("\(part.contents): \(found.files == 0 ? "no files" : "\(files) with \(found.held.asPositions)")")
+            lines.append("\(part.contents): \(found.files == 0 ? "no files" : "\(files) with \(found.readable.asPositions)")")
             for damage in found.damage {
                 let what = damage.positions.isEmpty ? "the file" : "the \(part.contents) of \(damage.positions.asPositions)"
                 lines.append("damaged: \(damage.file): \(what) can't be read")
@@ -58,7 +58,7 @@ struct ArchiveFilesCheck {
             json.key(part.name)
             json.beginObject()
             let damaged = found.damage.reduce(RangeSet<UInt64>()) { $0.union($1.positions) }
-            let sets = [("held", found.held), ("damaged", damaged), ("holes", found.holes), ("missing", found.missing)]
+            let sets = [("held", found.readable), ("damaged", damaged), ("holes", found.holes), ("missing", found.missing)]
             for (key, positions) in sets {
                 json.key(key)
                 json.write(PositionRange.all(in: positions))

@@ -95,10 +95,14 @@ struct GatewayCommand: AsyncParsableCommand {
         settings.version = RootCommand.number
         settings.limits.idleTime = idleTime
         settings.limits.connections = min(settings.limits.connections, Descriptors.raiseLimit() / 4)
-        (settings.security.nodes, settings.security.token) = (credentials.tls, credentials.token)
+        settings.security.nodes = credentials.tls
+        settings.security.token = credentials.token
         settings.security.requiresAccessFile = mustBeSecure
         if credentials.tls != nil { try await checkAccess(addresses, credentials, mustBeSecure: mustBeSecure) }
-        if let files { (settings.security.identity, settings.security.requiresTLS) = ({ files.identity }, true) }
+        if let files {
+            settings.security.identity = { files.identity }
+            settings.security.requiresTLS = true
+        }
         let watching = await watch(files, logger)
         defer { watching?.cancel() }
         try await ServiceGroup(

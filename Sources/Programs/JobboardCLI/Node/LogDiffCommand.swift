@@ -54,7 +54,8 @@ struct LogDifference {
         }
         reports = (first, second)
         self.names = names
-        let (from, through) = (max(first.base.index, second.base.index), min(first.last.index, second.last.index))
+        let from = max(first.base.index, second.base.index)
+        let through = min(first.last.index, second.last.index)
         guard from <= through else { return }
         for index in from...through {
             guard let one = first.summary(at: index), let other = second.summary(at: index) else {
@@ -92,7 +93,8 @@ struct LogDifference {
     }
 
     private var rest: String {
-        let (one, other) = (reports.0.last.index, reports.1.last.index)
+        let one = reports.0.last.index
+        let other = reports.1.last.index
         if one == other { return "; neither has more" }
         let (name, more) = one > other ? (names.0, one - other) : (names.1, other - one)
         return "; \(name) has \(Figures.grouped(more)) more"

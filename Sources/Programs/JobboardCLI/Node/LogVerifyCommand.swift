@@ -49,13 +49,15 @@ struct LogCheck {
     private let details: DetailsInspection
 
     init(disk: any Disk) throws {
-        var (entries, bytes): (UInt64, UInt64) = (0, 0)
+        var entries: UInt64 = 0
+        var bytes: UInt64 = 0
         report = try EventLog.scan(disk, pastHoles: true) { entry in
             entries += 1
             bytes += UInt64(entry.block.count)
             return true
         }
-        (self.entries, self.bytes) = (entries, bytes)
+        self.entries = entries
+        self.bytes = bytes
         let store = SnapshotStore(on: disk, cluster: report.cluster, chunkBytes: SnapshotContents.usualChunkBytes)
         let indexes = try store.indexes()
         lacksSnapshot = indexes.max() ?? 0 < report.base.index
@@ -105,7 +107,8 @@ struct LogCheck {
             "snapshot up to entry \($0.index): \(counted($0.chunks, "chunk")) (\(Figures.bytes($0.bytes)))"
         }
         if details.files > 0 {
-            let (records, files) = (counted(details.records, "record"), counted(details.files, "file"))
+            let records = counted(details.records, "record")
+            let files = counted(details.files, "file")
             lines.append("large details: \(records) in \(files) (\(Figures.bytes(details.bytes)))")
         }
         if details.lacking > 0 { lines.append("missing: the details of \(counted(details.lacking, "job"))") }

@@ -46,8 +46,8 @@ struct AcknowledgeLossCommand: AsyncParsableCommand {
     static func losses(in archive: ArchiveStatus) throws(JobboardError) -> [Loss] {
         var losses: [Loss] = []
         for part in ArchivePart.allCases.reversed() where archive[part].unacknowledged > 0 {
-            guard let details = archive[part].details else { throw JobboardError.olderCluster }
-            losses.append((part, details.lostPositions))
+            guard let diagnostics = archive[part].diagnostics else { throw JobboardError.olderCluster }
+            losses.append((part, diagnostics.lostPositions))
         }
         return losses
     }

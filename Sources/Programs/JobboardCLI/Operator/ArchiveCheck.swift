@@ -35,7 +35,7 @@ struct ArchiveCheck: Check {
         let figures = [
             figure("lost", view.archive) { $0.lost }, figure("unacknowledged", view.archive) { $0.unacknowledged },
             figure("unavailable", view.archive) { $0.unavailable },
-            figure("under_replicated", detailed) { $0.details?.underReplicated ?? 0 },
+            figure("under_replicated", detailed) { $0.diagnostics?.underReplicated ?? 0 },
         ]
         let troubles = ArchiveTrouble.all(among: nodes) + unplanned(view, nodes)
         if let worst = troubles.map(\.state).max() {

@@ -11,12 +11,15 @@ struct ArchiveLimits {
 
     /// Nil if the node doesn't tell, as one of 0.4.0 that waits to join.
     init?(of node: NodeStatus, _ part: ArchivePart) {
-        if let details = node.archive[part].details, details.maxBytes > 0 {
-            (bytes, age) = (details.maxBytes, details.maxAge)
+        if let diagnostics = node.archive[part].diagnostics, diagnostics.maxBytes > 0 {
+            bytes = diagnostics.maxBytes
+            age = diagnostics.maxAge
         } else if let budget = node.budget(for: part) {
-            (bytes, age) = (budget.limit, nil)
+            bytes = budget.limit
+            age = nil
         } else if node.role != .repairing || node.archive.hasDetails {
-            (bytes, age) = (0, nil)
+            bytes = 0
+            age = nil
         } else {
             return nil
         }

@@ -23,9 +23,8 @@ struct DetailsCheck: Check {
             return CheckResult(.unknown, ClusterStatus.failure(reports)?.message ?? "no leader answered")
         }
         let backlog = leader.backlog ?? BacklogStatus()
-        let (critical, lacking) = (
-            [backlog.heldText, backlog.refusalText].compactMap(\.self), ClusterStatus.lackingDetails(reports)
-        )
+        let critical = [backlog.heldText, backlog.refusalText].compactMap(\.self)
+        let lacking = ClusterStatus.lackingDetails(reports)
         let isNearLimit = backlog.limit > 0 && backlog.bytes > backlog.limit / 5 * 4
         let limit = backlog.limit > 0 ? " of \(Figures.bytes(backlog.limit))" : ""
         return CheckResult(

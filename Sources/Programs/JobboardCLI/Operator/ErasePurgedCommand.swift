@@ -38,18 +38,22 @@ struct ErasePurgedCommand: AsyncParsableCommand {
         guard try confirmation.allows("erase purged jobs and compact all logs, after which no purge can be undone") else {
             return
         }
-        let position = try await cluster.withClient { client in
+        let (position, hasErasedEvents) = try await cluster.withClient { client in
             let confirmed = try await client.confirmedStatus()
             // Events first, since snapshots have the recent ones.
-            if confirmed.formats.cluster >= DataFormat.seven.rawValue {
+            let erasesEvents = confirmed.formats.cluster >= DataFormat.seven.rawValue
+            if erasesEvents {
                 try await cluster.repeatUntilDone(.eraseEvents(through: confirmed.position), recording: "the erasure of events")
-            } else {
-                Console.note("the jobs' events keep their texts; run this again after 'jobboard upgrade finalize'")
             }
             // Then the log, since a replay of it would write the jobs to the archive again.
             try await complete(.eraseLog(through: try await client.confirmedStatus().applied), on: reports, through: client)
             try await complete(.eraseArchive(through: confirmed.position), on: reports, through: client)
-            return confirmed.position
+            return (confirmed.position, erasesEvents)
+        }
+        guard hasErasedEvents else {
+            throw CommandFailure(
+                .refused, code: "erasure_refused",
+                "the jobs are erased, but their events keep their texts; run this again after 'jobboard upgrade finalize'")
         }
         try output.print(["no node has data of the jobs that were purged through position \(position)"], ids: ["\(position)"]) {
             $0.field("through_position", position)
@@ -59,7 +63,8 @@ struct ErasePurgedCommand: AsyncParsableCommand {
     private func complete(_ step: MaintenanceStep, on reports: [ClusterStatus.Report], through client: JobboardClient)
         async throws
     {
-        var (left, told) = (reports, ContinuousClock.now)
+        var left = reports
+        var told = ContinuousClock.now
         // The pause grows, so that one slow node doesn't keep all others writing snapshots.
         var snapshot = (due: ContinuousClock.now, pause: Self.pause)
         while true {

@@ -18,7 +18,9 @@ struct LeaderTransfer {
         guard let (status, leader) = try await Self.leader(after: 0, client, until: deadline) else {
             throw Self.unavailable("the cluster has no leader")
         }
-        (old, new, term) = (leader, leader, status.term)
+        old = leader
+        new = leader
+        term = status.term
         guard wanted != leader else { return }
         try Self.check(wanted, in: status)
         let address = status.members.first { $0.node == leader }?.clientAddress
@@ -29,7 +31,9 @@ struct LeaderTransfer {
             guard let (after, next) = try await Self.leader(after: term, client, until: start + timeout) else {
                 throw Self.unavailable("no other node became the leader in time; see 'jobboard status'")
             }
-            (new, term, gap) = (next, after.term, .now - start)
+            new = next
+            term = after.term
+            gap = .now - start
         } catch {
             // A link that drops packets silently shows only after a few seconds.
             if let wanted { try await Self.awaitLinks(of: wanted, leaderAt: address, client, until: .now) }

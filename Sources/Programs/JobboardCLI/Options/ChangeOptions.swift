@@ -13,7 +13,7 @@ struct ChangeOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Not claimable for this long, by this machine's clock.", valueName: "duration"))
     var delay: Duration?
 
-    @Flag(help: "Make the job claimable now, cancelling any delay.")
+    @Flag(help: "Make the job claimable now, ending any delay, and the backoff of a step.")
     var now = false
 
     @Option(

@@ -39,7 +39,7 @@ struct ConfirmationOptions: ParsableArguments {
         let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
         guard terminal >= 0 else { return false }
         defer { close(terminal) }
-        _ = Console.write(Array("About to \(deed). Continue? [y/N] ".utf8), to: terminal)
+        _ = Console.write(Array("About to \(Console.printable(deed)). Continue? [y/N] ".utf8), to: terminal)
         var answer = [UInt8](repeating: 0, count: 256)
         let count = max(0, read(terminal, &answer, answer.count))
         let word = String(decoding: answer.prefix(count), as: UTF8.self).lowercased()

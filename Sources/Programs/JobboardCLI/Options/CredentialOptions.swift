@@ -1,6 +1,7 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
+import FoundationEssentials
 
 /// The options that identify a claim: the job, its owner and the fence.
 struct CredentialOptions: ParsableArguments {
@@ -10,6 +11,16 @@ struct CredentialOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The owner name that the job was claimed under.", valueName: "name", variable: "JOBBOARD_WHO"))
     var who: String
 
-    @Option(help: ArgumentHelp("The claim's fence; fails if the job has been claimed again since.", valueName: "number"))
-    var fence: UInt64?
+    @Option(
+        name: .customLong("fence"),
+        help: ArgumentHelp(
+            "The claim's fence; fails if the job has been claimed again since. Under 'jobboard work', the default is the run's.",
+            valueName: "number"))
+    var givenFence: UInt64?
+
+    var fence: UInt64? {
+        let environment = ProcessInfo.processInfo.environment
+        guard givenFence == nil, environment["JOBBOARD_JOB"] == "\(job)" else { return givenFence }
+        return environment["JOBBOARD_FENCE"].flatMap { UInt64($0) }
+    }
 }

@@ -1,3 +1,4 @@
+import BoardRules
 import CommandSupport
 import Glibc
 import Transport
@@ -29,6 +30,25 @@ enum JSONArgument {
         } catch {
             throw .usage("\(option): not JSON: \(error.message)\(isFile ? "" : advice(for: argument))")
         }
+    }
+
+    static func read(ifGiven argument: String?, option: String) throws(CommandFailure) -> [UInt8]? {
+        try argument.map { text throws(CommandFailure) in try read(text, option: option) }
+    }
+
+    /// A job as in `jobboard post --from`.
+    static func job(_ argument: String, option: String, ifTooLarge: () -> Void = {}) throws(CommandFailure) -> NewJob {
+        let json = try read(argument, option: option, deepest: JSONReader.maximumDepth + 1, ifTooLarge: ifTooLarge)
+        do {
+            return try NewJobJSON.read(json)
+        } catch {
+            throw .usage("\(option): \(error.message)")
+        }
+    }
+
+    /// The same, or only the job's name.
+    static func job(namedBy argument: String, option: String) throws(CommandFailure) -> NewJob {
+        argument.hasPrefix("{") || argument.hasPrefix("@") ? try job(argument, option: option) : NewJob(name: argument)
     }
 
     private static func advice(for argument: String) -> String {

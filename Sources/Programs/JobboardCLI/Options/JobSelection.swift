@@ -46,8 +46,10 @@ struct JobSelection: ParsableArguments {
 
     /// Does `change` to each job on standard input.
     func runPiped(_ action: BulkAction, change: @escaping PipedJobs.Change) async throws {
-        let (isDryRun, verb) = (options.confirmation.dryRun, action.name)
-        let (board, key) = (options.board.board, options.idempotency.key)
+        let isDryRun = options.confirmation.dryRun
+        let verb = action.name
+        let board = options.board.board
+        let key = options.idempotency.key
         try await PipedJobs.run(options.cluster, board: board, key: key, format: options.output.format) { client, id, board in
             guard isDryRun else { return try await change(client, id, board) }
             let found = try await client.job(id, board: board)
@@ -65,7 +67,8 @@ struct JobSelection: ParsableArguments {
             return try await options.run(request, withDependants: withDependants, reset: reset)
         }
         guard let job else { throw CommandFailure.usage("only cancel, restore and set read jobs from standard input") }
-        let (confirmation, isPurge) = (options.confirmation, action == .purge)
+        let confirmation = options.confirmation
+        let isPurge = action == .purge
         let changed = try await options.cluster.withClient(board: options.board.board, key: options.idempotency.key) { client in
             var warnings: [String] = []
             if isPurge { warnings = await client.warnings(beforePurging: job) }

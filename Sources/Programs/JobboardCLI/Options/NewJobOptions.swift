@@ -1,6 +1,7 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
+import FoundationEssentials
 import WireFormat
 
 /// The options of a job that `post` and `schedule set` share.
@@ -89,5 +90,13 @@ struct NewJobOptions: ParsableArguments {
         } catch {
             throw .usage("--on-trash: \(error.message)")
         }
+    }
+}
+
+extension NewJob {
+    /// Continues the trace of this process, unless the job has its own.
+    mutating func inheritTrace() {
+        let inherited = ProcessInfo.processInfo.environment["TRACEPARENT", default: ""]
+        if traceparent == nil, !inherited.isEmpty { traceparent = inherited }
     }
 }

@@ -6,6 +6,7 @@ enum ReadingCommands {
         "list", "show", "owner", "history", "count", "wait", "parents", "dependants", "explain", "explain-claim", "steps",
         "watch", "entities", "sessions", "status", "clock now", "board list", "board show", "group list", "group show",
         "schedule list", "schedule show", "schedule next", "bulk list", "members list", "upgrade status", "backup create",
+        "follow", "logs",
     ]
 
     static func include(_ arguments: [String]) -> Bool {

@@ -12,7 +12,7 @@ struct ArchiveTrouble: Equatable {
         let own =
             nodes.flatMap { [$0.archiveCopying, $0.archiveShortage, backlog(of: $0)] } + [ClusterStatus.clusterShortage(nodes)]
         var found = own.compactMap { $0.map { Self(state: .warning, text: $0) } }
-        if detailed(among: nodes)?.parts(where: { $0.details?.holdsBackWrites == true }) != nil {
+        if detailed(among: nodes)?.parts(where: { $0.diagnostics?.refusesWrites == true }) != nil {
             let text = "posts and consumes are held back, since too few nodes can store the archive"
             found.append(Self(state: .warning, text: text))
         }
@@ -25,7 +25,7 @@ struct ArchiveTrouble: Equatable {
         var found: [ArchiveTrouble] = []
         for part in ArchivePart.allCases.reversed() {
             let status = archive[part]
-            if let few = detailed(among: nodes)?[part].details?.underReplicated, few > 0 {
+            if let few = detailed(among: nodes)?[part].diagnostics?.underReplicated, few > 0 {
                 found.append(Self(state: .warning, text: "fewer than a majority of the voters have \(amount(few, of: part))"))
             }
             if status.unavailable > 0 {
@@ -47,14 +47,15 @@ struct ArchiveTrouble: Equatable {
     }
 
     private static func loss(_ status: ArchiveStatus.Part, of part: ArchivePart) -> String {
-        guard let details = status.details else { return "no member has \(amount(status.lost, of: part)): they are lost" }
-        let news = details.acknowledged > 0 ? ", and \(Figures.grouped(status.unacknowledged)) of these positions are new" : ""
-        return "no member has the \(part.contents) of \(details.lostPositions.asPositions): they are lost\(news); "
+        guard let diagnostics = status.diagnostics else { return "no member has \(amount(status.lost, of: part)): they are lost" }
+        let news =
+            diagnostics.acknowledged > 0 ? ", and \(Figures.grouped(status.unacknowledged)) of these positions are new" : ""
+        return "no member has the \(part.contents) of \(diagnostics.lostPositions.asPositions): they are lost\(news); "
             + "see 'jobboard acknowledge-loss'"
     }
 
     private static func backlog(of node: NodeStatus) -> String? {
-        guard node.archive.parts(where: { $0.details?.isBacklogged == true }) != nil else { return nil }
+        guard node.archive.parts(where: { $0.diagnostics?.isBacklogged == true }) != nil else { return nil }
         return "the disk of node \(node.node) is behind with the archive, or fails to store it; see its log"
     }
 }

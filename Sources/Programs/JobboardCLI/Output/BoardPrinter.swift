@@ -38,7 +38,8 @@ enum BoardPrinter {
 
     /// All that is known of a board, one thing per line. Settings that are the cluster's defaults are left out.
     private static func card(of status: BoardStatus) -> RowPrinter.Card {
-        let (settings, flow) = (status.settings, status.summary.flow)
+        let settings = status.settings
+        let flow = status.summary.flow
         var fields: RowPrinter.Card = [
             ("board", status.name), ("unclaimed", "\(status.unclaimed), \(status.ready) ready"), ("claimed", "\(status.claimed)"),
             ("trashed", "\(status.trashed)"), ("complete", "\(status.complete)"),

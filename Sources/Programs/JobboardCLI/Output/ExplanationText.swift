@@ -1,5 +1,6 @@
 import BoardRules
 import CommandSupport
+import Jobboard
 import WireFormat
 
 /// Explanations in words, one line for each fact.
@@ -53,7 +54,8 @@ enum ExplanationText {
 
     static func reason(_ reason: WaitReason, _ now: JobTimestamp) -> String {
         let until = reason.until.map { " until \(RFC3339.text($0)), \(span(from: now, to: $0))" } ?? ""
-        let (jobs, group) = (reason.jobs ?? 0, reason.text ?? "")
+        let jobs = reason.jobs ?? 0
+        let group = reason.text ?? ""
         let others = reason.waitsFor.isEmpty ? "" : ": " + reason.waitsFor.map(\.description).joined(separator: " ")
         let since = reason.since.map { " since \(RFC3339.text($0))" } ?? ""
         let name = reason.text ?? ""
@@ -107,9 +109,7 @@ enum ExplanationText {
         let job = "\(reason.name ?? "job") \(reason.waitsFor.first?.description ?? "") on \(reason.board ?? "")"
         let times = reason.failures == 1 ? "once" : "\(reason.failures ?? 0) times"
         let next = reason.until.map { "; next try \(RFC3339.text($0)), \(span(from: now, to: $0))" } ?? ""
-        let lines = (reason.text ?? "").split(whereSeparator: \.isNewline)
-        // Python's tracebacks end with the error, and others begin with it.
-        let error = lines.first?.hasPrefix("Traceback") == true ? lines.last : lines.first
+        let error = reason.text.map(FailureText.summary(of:))
         return "descendant_failing: \(job) has failed \(times)\(next): \(error ?? "no reason given")"
     }
 

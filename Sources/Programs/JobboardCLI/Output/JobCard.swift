@@ -1,5 +1,6 @@
 import BoardRules
 import CommandSupport
+import Jobboard
 import WireFormat
 
 /// The fields of one job that have a value, one per line.
@@ -24,14 +25,15 @@ enum JobCard {
         values["lease_or_age"] = JobRow.times(of: job, now: now)
         // A counter shares its line with its limit.
         for key in ["max_failures", "max_failures_is_default", "overcome_failures", "max_lost_claims"] { values[key] = nil }
-        values["steps_version"] = nil
-        values["failures"] = job.failures > 0 || job.maxFailures != nil ? failures(of: job) : nil
+        for key in ["steps_version", "step_failures"] { values[key] = nil }
+        values["failures"] = job.failures + job.stepFailures > 0 || job.maxFailures != nil ? failures(of: job) : nil
         let lostLimit = job.maxLostClaims ?? NewJob.defaultMaxLostClaims
         values["lost_claims"] = job.lostClaims > 0 || job.maxLostClaims != nil ? count(job.lostClaims, of: lostLimit) : nil
         values["suspended"] = job.suspension.map { StepText.waitAtLength($0, now: now) }
         values["held"] = job.hold.map(StepText.text(of:))
         values["called_by"] = job.calledBy.map(StepText.text(of:))
         var lines = values.mapValues { [$0] }
+        lines["last_failure"] = job.lastFailure.map(FailureText.lines(of:))
         lines["steps"] = StepText.lines(of: job.steps)
         lines["signals"] = StepText.lines(of: job.signals)
 
@@ -47,6 +49,12 @@ enum JobCard {
     }
 
     private static func failures(of job: Job) -> String {
+        guard job.stepFailures > 0 else { return ownFailures(of: job) }
+        let own = job.failures > 0 || job.maxFailures != nil ? "; outside steps \(ownFailures(of: job))" : ""
+        return "\(job.failures + job.stepFailures) (in steps \(job.stepFailures)\(own))"
+    }
+
+    private static func ownFailures(of job: Job) -> String {
         guard job.overcomeFailures > 0 else { return count(job.failures, of: job.maxFailures) }
         let recent = job.failures - job.overcomeFailures
         guard job.isMaxFailuresDefault else {

@@ -9,6 +9,7 @@ struct JobPrinter {
     private let format: OutputFormat
     private let isList: Bool
     private let showsResults: Bool
+    private let showsBoards: Bool
     private let now: JobTimestamp
     private var pending: [UInt8] = []
     private var table: TextTable
@@ -19,23 +20,27 @@ struct JobPrinter {
     /// - Parameters:
     ///   - isList: false if the command is about a single job, which `json` then prints without brackets.
     ///   - showsResults: a table has the jobs' results in place of their claims.
-    init(_ format: OutputFormat, isList: Bool, showsResults: Bool = false, now: JobTimestamp = .now) {
+    init(_ format: OutputFormat, isList: Bool, showsResults: Bool = false, showsBoards: Bool = false, now: JobTimestamp = .now) {
         self.format = format
         self.isList = isList
         self.showsResults = showsResults
+        self.showsBoards = showsBoards
         self.now = now
-        table = TextTable(showsResults ? JobRow.resultColumns : JobRow.columns)
+        let board: [TextTable.Column] = showsBoards ? [.init("BOARD")] : []
+        table = TextTable(board + (showsResults ? JobRow.resultColumns : JobRow.columns))
     }
 
     mutating func add(_ job: Job, duplicate: Bool = false, isRead: Bool = false) throws(CommandFailure) {
         if job.isGone, !showsResults { Console.note("job \(job.id) no longer exists; only the outcome of the request is known") }
         switch format {
-        case .table: table.add(showsResults ? JobRow.resultCells(of: job) : JobRow.cells(of: job, now: now, isRead: isRead))
+        case .table:
+            let cells: [String] = showsResults ? JobRow.resultCells(of: job) : JobRow.cells(of: job, now: now, isRead: isRead)
+            table.add((showsBoards ? [job.board] : []) + cells)
         case .id: pending += Array("\(job.id)\n".utf8)
-        case .jsonl: pending += Self.json(job, duplicate) + [UInt8(ascii: "\n")]
+        case .jsonl: pending += Self.json(job, duplicate, isListed: isRead) + [UInt8(ascii: "\n")]
         case .json:
             if isList { pending += Array((count == 0 ? "[\n" : ",\n").utf8) }
-            pending += Self.json(job, duplicate)
+            pending += Self.json(job, duplicate, isListed: isRead)
         }
         count += 1
         if job.mayBeOutdated { outdated += 1 }
@@ -65,10 +70,11 @@ struct JobPrinter {
         if outdated > 0 { LossNote.note(outdated: isList ? "\(Figures.grouped(outdated)) of these jobs" : "this job") }
     }
 
-    private static func json(_ job: Job, _ duplicate: Bool) -> [UInt8] {
+    private static func json(_ job: Job, _ duplicate: Bool, isListed: Bool) -> [UInt8] {
         var writer = JSONWriter()
         writer.write(job, duplicate: duplicate)
-        return writer.bytes
+        let added = isListed ? ListedJob.addedMembers(of: job) : ""
+        return added.isEmpty ? writer.bytes : writer.bytes.dropLast() + Array((added + "}").utf8)
     }
 
     /// Prints the one job that a command is about.

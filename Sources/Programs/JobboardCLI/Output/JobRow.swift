@@ -1,4 +1,5 @@
 import CommandSupport
+import Jobboard
 import BoardRules
 
 /// A job as a row of a table.
@@ -6,6 +7,7 @@ enum JobRow {
     static let columns: [TextTable.Column] = [
         .init("UUID"), .init("NAME", .left, .cut), .init("STATE"), .init("PRIORITY", .left, .optional),
         .init("OWNER", .left, .cut), .init("FENCE", .right, .optional), .init("LEASE/AGE"), .init("WAITS FOR", .left, .cut),
+        .init("PROGRESS", .left, .optional),
         .init("FAILURES", .right), .init("LAST FAILURE", .left, .cut),
     ]
 
@@ -18,26 +20,31 @@ enum JobRow {
         guard !job.isGone else { return ["\(job.id)", "-", "GONE", "", ""] }
         // A table keeps all its rows, and shows only the start of a cell.
         let result = String(decoding: (job.result ?? []).prefix(8 * TextTable.widest), as: UTF8.self)
-        return ["\(job.id)", job.name, job.state.name, result, job.lastFailure ?? ""]
+        return ["\(job.id)", job.name, job.state.name, result, lastFailure(of: job)]
     }
 
     /// `isRead`: the job comes from a read. The answer to a write is also partial if the token may not read the details.
     static func cells(of job: Job, now: JobTimestamp, isRead: Bool = false) -> [String] {
         guard !job.isGone else {
-            return ["\(job.id)", "-", "GONE", "-", job.owner ?? "-", job.fence.map(String.init) ?? "-", "-", "", "", ""]
+            return ["\(job.id)", "-", "GONE", "-", job.owner ?? "-", job.fence.map(String.init) ?? "-", "-", "", "", "", ""]
         }
         let isHeld: Bool = isRead && job.isPartial && job.state == .unclaimed
         let hold: String? = job.hold.map { "held: \($0.reason)" }
         let wait: String? = isHeld ? "its lost details" : hold ?? job.suspension.map { StepText.wait($0, now: now) }
+        let progress: [UInt8]? = job.progress ?? job.lastProgress
         return [
             "\(job.id)", job.name, job.state.name, job.priority.name, job.owner ?? "-", job.fence.map(String.init) ?? "-",
-            isRead ? times(of: job, now: now) : time(of: job, now: now), wait ?? "", failures(of: job), job.lastFailure ?? "",
+            isRead ? times(of: job, now: now) : time(of: job, now: now), wait ?? "", StepText.excerpt(progress ?? []),
+            failures(of: job), lastFailure(of: job),
         ]
     }
 
-    /// How often the job has failed, and how often it may; empty if it never has.
+    private static func lastFailure(of job: Job) -> String { FailureText.summary(of: job.lastFailure ?? "") }
+
+    /// How often the job has failed, and how often it may; empty if it never has. The limit is not about its steps' failures.
     static func failures(of job: Job) -> String {
-        job.failures == 0 ? "" : "\(job.failures)" + (job.maxFailures.map { " of \($0)" } ?? "")
+        guard job.stepFailures == 0 else { return "\(job.failures + job.stepFailures)" }
+        return job.failures == 0 ? "" : "\(job.failures)" + (job.maxFailures.map { " of \($0)" } ?? "")
     }
 
     /// `time`, after how long a claimed job has run.

@@ -16,9 +16,9 @@ enum NoticePrinter {
     static func print(skipped: Int, by action: BulkAction) {
         guard skipped > 0, action == .restore || action == .retry else { return }
         Console.note(
-            "skipping \(PostingTally.count(skipped, "job")): another job has its key, it has gone on after a failed step, "
-                + "or its on_trash has fired (for the last two, use 'jobboard restore ID' or 'jobboard bulk restore' "
-                + "with --afresh, --from-step or --keep-steps)")
+            "skipping \(PostingTally.count(skipped, "job")): it was cancelled, its outcome is unknown, another job has its key, "
+                + "it has gone on after a failed step, or its on_trash has fired (for the last two, use "
+                + "'jobboard restore ID' or 'jobboard bulk restore' with --afresh, --from-step or --keep-steps)")
     }
 
     private static func text(of notice: BulkNotice) -> String {

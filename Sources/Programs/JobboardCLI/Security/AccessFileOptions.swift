@@ -13,7 +13,7 @@ struct AccessFileOptions: ParsableArguments {
         try AccessFile(try TextFile.read(accessFile, limit: AccessFile.maxBytes), path: accessFile)
     }
 
-    /// Replaces the file at once, so that a node never reads half of it. Its owner and mode stay.
+    /// Replaces the file at once, so that a node never reads half of it. Its owner, mode and comments stay.
     func change<Answer>(creating: Bool = false, _ body: (inout AccessFile) throws -> Answer) throws -> Answer {
         let resolved = realpath(accessFile, nil)
         defer { free(resolved) }
@@ -24,10 +24,12 @@ struct AccessFileOptions: ParsableArguments {
         // Otherwise one of two commands at the same time could undo a revocation.
         guard flock(folder, LOCK_EX) == 0 else { throw failure }
         let exists = access(path, F_OK) == 0
-        var file = try exists || !creating ? read() : AccessFile()
+        let original = try exists || !creating ? TextFile.read(accessFile, limit: AccessFile.maxBytes) : AccessFile().text
+        var file = try AccessFile(original, path: accessFile)
         let answer = try body(&file)
         try file.check()
-        let (text, draft) = (file.text, "\(path).new-\(getpid())")
+        let text = try file.text(editing: original, path: accessFile)
+        let draft = "\(path).new-\(getpid())"
         guard text.count <= AccessFile.maxBytes else { throw CommandFailure.usage("\(accessFile): would exceed 1 MiB") }
         try NewFile.write(text, to: draft, isPrivate: true)
         defer { unlink(draft) }

@@ -68,7 +68,8 @@ struct CertsCommand: AsyncParsableCommand {
         @OptionGroup var issuing: IssuingOptions
 
         func run() async throws {
-            let (file, authority) = (try ClusterConfiguration.load(file: config), try issuing.authority())
+            let file = try ClusterConfiguration.load(file: config)
+            let authority = try issuing.authority()
             // "http_hosts" may be written as URLs.
             let shared = file.httpHosts.map { String(($0.split(separator: "://").last ?? "").prefix { $0 != "/" && $0 != ":" }) }
             let issued = try (node.map { [try file.node($0)] } ?? file.nodes).map { node in

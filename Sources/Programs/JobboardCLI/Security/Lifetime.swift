@@ -6,11 +6,15 @@ struct Lifetime: ExpressibleByArgument {
     private let duration: Duration
     let defaultValueDescription: String
 
-    init(days: Int) { (duration, defaultValueDescription) = (.seconds(days * 86_400), "\(days)d") }
+    init(days: Int) {
+        duration = .seconds(days * 86_400)
+        defaultValueDescription = "\(days)d"
+    }
 
     init?(argument: String) {
         guard let duration = Duration(argument: argument) else { return nil }
-        (self.duration, defaultValueDescription) = (duration, argument)
+        self.duration = duration
+        defaultValueDescription = argument
     }
 
     func checked() throws(CommandFailure) -> Duration {

@@ -188,7 +188,10 @@ struct TokensCommand: AsyncParsableCommand {
                 throw CommandFailure(
                     .notFound, code: "not_found", "\(access.accessFile) has no such name; see 'jobboard tokens list'")
             }
-            guard let id else { return _ = contents.entries.remove(at: index) }
+            guard let id else {
+                _ = contents.entries.remove(at: index)
+                return
+            }
             guard let token = contents.entries[index].tokens.firstIndex(where: { $0.id == id.lowercased() }) else {
                 throw CommandFailure(
                     .notFound, code: "not_found", "\(name) has no token with this ID; see 'jobboard tokens list'")

@@ -26,7 +26,7 @@ struct AttemptOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Don't retry after these exit codes, such as 3,4.", valueName: "numbers"))
     var rejectOn: NumberList?
 
-    @Option(help: ArgumentHelp("Hold the job if a stopped attempt lasts this much longer.", valueName: "duration"))
+    @Option(help: ArgumentHelp("Kill a stopped attempt that lasts this much longer.", valueName: "duration"))
     var grace: Duration = .seconds(60)
 
     func validate() throws {
@@ -58,12 +58,21 @@ struct AttemptOptions: ParsableArguments {
 
 extension StepProcess.Outcome {
     var failure: String {
-        let reason: String = exceeded.map { "ran longer than \($0.defaultValueDescription)" } ?? end.text
-        return lastErrorLine.isEmpty ? reason : "\(reason): \(lastErrorLine)"
+        var reason: String = exceeded.map { "ran longer than \($0.defaultValueDescription)" } ?? end.text
+        if wasKilled, exceeded != nil { reason = "outcome unknown: \(reason), and was killed" }
+        return lastErrorLines.last.map { "\(reason): \($0)" } ?? reason
+    }
+
+    /// The end of standard error, if it says more than `failure`. Stacks must never fill a job.
+    private func stack(in job: Job) -> String? {
+        guard lastErrorLines.count > 1, job.stepList.bytes < 1 << 20 else { return nil }
+        var lines = lastErrorLines[...]
+        while lines.reduce(0, { $0 + $1.utf8.count + 1 }) > 4 << 10 { lines.removeFirst() }
+        return lines.joined(separator: "\n")
     }
 
     /// The failure as its step records it.
-    var errorJSON: [UInt8] {
+    func errorJSON(in job: Job) -> [UInt8] {
         var writer = JSONWriter()
         writer.beginObject()
         writer.field("type", exceeded == nil ? "CommandFailed" : "Timeout")
@@ -74,6 +83,7 @@ extension StepProcess.Outcome {
             writer.field("exit_code", UInt64(code))
             writer.endObject()
         }
+        if let stack = stack(in: job) { writer.field("stack", stack) }
         writer.endObject()
         return writer.bytes
     }

@@ -6,7 +6,6 @@ import Jobboard
 extension ScriptRun {
     /// A failure that each later run would have too. If it ends the script, the job is trashed.
     func rejection(_ reason: String, code: String = "failed") -> CommandFailure {
-        folder?.clear(.misused)
         try? folder?.add([Console.printable(reason)], to: .rejected)
         return CommandFailure(.stepFailed, code: code, Console.printable(reason))
     }
@@ -14,22 +13,6 @@ extension ScriptRun {
     /// Has the worker hold the job. Without a worker, it is an error that a script can't take for the step's.
     func hold(_ reason: String) -> CommandFailure {
         folder?.unwind(.held, Console.printable(reason)) ?? .failed(Console.printable(reason))
-    }
-
-    func requireFit(_ misfit: String?) throws(CommandFailure) {
-        if let misfit { throw hold(misfit) }
-    }
-
-    func require(_ name: String, toBe shape: StepList.Shape, in job: Job) throws(CommandFailure) {
-        try requireFit(job.stepList.misfit(of: name, as: shape, passed: passed))
-    }
-
-    /// Before a wait or race that the job has not recorded.
-    func requireNoUnaskedWait(before name: String, _ waits: [NewStep], in job: Job) throws(CommandFailure) {
-        guard folder != nil, job.stepList.offset(of: waits[0].name) == nil,
-            !waits.contains(where: { $0.deadline == .after(.zero) }), let old = job.stepList.unaskedWait(passed: passed)
-        else { return }
-        throw hold("the job waits in step '\(old.name)', but the script now waits in '\(name)' first")
     }
 
     /// A check ends where the record of the job does.

@@ -24,12 +24,10 @@ struct ScriptRun {
 
     var isCheck: Bool { folder?.isCheck == true }
 
-    /// The steps that this run has got the outcomes of.
-    var passed: Set<[UInt8]> { folder?.passed ?? [] }
     var credential: ClaimCredential { ClaimCredential(board: board, job: id, who: who, fence: fence) }
 
-    /// Lets the worker know that a step is open. A failure that is not recorded must not choose the script's path, so it ends
-    /// the run.
+    /// Lets the worker know that a step is open. A wait, or a failure that is not recorded, must not choose the script's path,
+    /// so it ends the script.
     func perform(_ body: (ScriptRun) async throws -> Void) async throws {
         guard let folder else { return try await body(self) }
         try folder.openStep()
@@ -44,25 +42,19 @@ struct ScriptRun {
                 let end = RunningProcess.End.exited(failure.status.rawValue)
                 try folder.add(["\(String(decoding: outer, as: UTF8.self)) \(end.text)"], to: .inner)
             }
+            if failure.status != .stepFailed { folder.endScript(isInStep: isInStep) }
             throw error
         }
     }
 
     // MARK: Reading
 
-    /// The job, if this run may go on with these steps.
-    func begin(_ names: [String]) async throws -> Job {
+    /// The job, if this run may go on.
+    func begin() async throws -> Job {
         // A step that has begun may finish, with the steps inside it.
         if !isInStep { try folder?.requireNoEnding() }
         folder?.clear(.unhandled)
-        try requireUnused(names)
         return try await claimedJob()
-    }
-
-    func requireUnused(_ names: [String]) throws(CommandFailure) {
-        let passed = passed
-        guard let name = names.first(where: { passed.contains(Array($0.utf8)) }) else { return }
-        throw rejection("the step name '\(name)' is used twice in one run")
     }
 
     func claimedJob() async throws -> Job {
@@ -77,47 +69,6 @@ struct ScriptRun {
     func requireFolder(for command: String) throws(CommandFailure) -> RunFolder {
         guard let folder else { throw .usage("run 'jobboard step \(command)' in a command of 'jobboard work'") }
         return folder
-    }
-
-    /// The step of this name, also if a worker has kept it in the checkpoint; nil if it has to be recorded.
-    func step(_ name: String, kind: JobStep.Kind, of job: Job) throws(CommandFailure) -> JobStep? {
-        try requireFit(Self.misfit(ofCheckpointed: name, as: kind, of: job))
-        let real: JobStep? = job.stepList[named: name]
-        let saved: JobStep? = kind == .value ? Self.checkpointed(name, of: job) : nil
-        // The Python worker keeps a result there if an error or a mark has taken the name.
-        let isReplaced: Bool = real?.kind == .value && real?.state != .done && saved?.state == .done
-        guard let step = isReplaced ? saved : (real ?? saved) else { return nil }
-        guard step.kind == kind else {
-            let reason = "step '\(name)' was recorded as a \(step.kind.name) step, not as a \(kind.name) step"
-            throw hold(reason)
-        }
-        return step.state == .reopened ? nil : step
-    }
-
-    /// The names of the results that a worker has kept in the checkpoint.
-    static func checkpointedNames(of job: Job) -> [[UInt8]] {
-        let steps = JSONMember.all(in: job.checkpoint ?? [])?.last { $0.name == Array("$steps".utf8) }
-        return JSONMember.all(in: steps?.value ?? [])?.map(\.name) ?? []
-    }
-
-    private static func misfit(ofCheckpointed name: String, as kind: JobStep.Kind, of job: Job) -> String? {
-        guard kind != .value, job.stepList.offset(of: name) == nil, checkpointed(name, of: job) != nil else { return nil }
-        return "step '\(name)' was recorded as a step, but the script now has a \(StepList.Shape(kind).rawValue)"
-    }
-
-    private static func checkpointed(_ name: String, of job: Job) -> JobStep? {
-        func member(_ name: String, in json: [UInt8]) -> [UInt8]? {
-            JSONMember.all(in: json)?.last { $0.name == Array(name.utf8) }?.value
-        }
-        guard let checkpoint = job.checkpoint, let steps = member("$steps", in: checkpoint) else { return nil }
-        var step = JobStep(name, .value, startedOn: job.lastModified)
-        if let value = member(name, in: steps) {
-            step.settle(as: .done, value: value, at: job.lastModified)
-        } else {
-            guard let marks = member("$unstored", in: checkpoint), member(name, in: marks) != nil else { return nil }
-            step.settle(as: .unstored, at: job.lastModified)
-        }
-        return step
     }
 
     /// The values of settled steps, as JSON.
@@ -137,7 +88,7 @@ struct ScriptRun {
             let value = try? JSONReader.read(step.value)
             let text: String? = value?.string ?? value?.members?.first { $0.name == "message" }?.value.string
             let child = step.child.map { ": job \($0.id) was trashed" } ?? ""
-            problem = "failed\(child)" + (text.map { ": \($0)" } ?? "")
+            problem = "failed\(child)" + (text.map { ": \(FailureText.summary(of: $0))" } ?? "")
         }
         note(errorsOf: [step])
         throw rejection("step '\(step.name)' \(problem)", code: step.state.name)
@@ -160,28 +111,18 @@ struct ScriptRun {
 
     // MARK: Recording
 
-    /// Once for each version that the script has got past without asking.
-    func warnOfOlderCode(in job: Job) {
-        guard let folder, let skipped = job.stepList.skippedVersion(besides: passed) else { return }
-        Console.warn("job \(id): \(skipped.warningOfOlderCode)")
-        try? folder.add([skipped.name], to: .passed)
-    }
-
-    func requireRoom(for steps: [NewStep], in job: Job) throws(CommandFailure) {
-        let (values, limits) = (job.workflow?.values ?? JobWorkflow.Values(), BoardLimits())
-        let new = steps.filter { values.steps.offset(of: $0.name) == nil }
-        let bytes = new.reduce(values.entryBytes) { $0 + StateCost.step + $1.name.utf8.count }
-        guard values.entryCount + new.count > limits.steps || bytes > limits.stepBytes else { return }
-        throw rejection(StoredRefusal(.stepsFull, ["\(id)", "\(limits.steps)", "\(limits.stepBytes)"]).error.message)
-    }
-
     func record(_ steps: [NewStep], childBoard: String? = nil, isRace: Bool = false, handled: [String] = []) async throws {
         try endIfCheck()
+        if steps.contains(where: { !JobStep.isInternal(name: $0.name) }) { folder?.noteNewWork() }
         var request = StepRequest(credential, steps: steps, childBoard: childBoard)
         // The claims of `jobboard claim` don't know attempts, and would not get the job again.
-        (request.isRace, request.recordsErrors, request.handled) = (isRace, folder != nil, handled)
+        request.isRace = isRace
+        request.recordsErrors = folder != nil
+        request.handled = handled
         _ = try await repeating { try await client.perform(.record(request)) }
     }
+
+    func record(marks: [NewStep]) async throws { if !marks.isEmpty { try await record(marks) } }
 
     /// Records work that is done. If the job was trashed meanwhile, its `on_trash` must still see that.
     func record(result step: NewStep) async throws {
@@ -240,14 +181,4 @@ struct ScriptRun {
 
 extension Job {
     var stepList: StepList { workflow?.values.steps ?? StepList() }
-
-    /// The names of its steps that are not internal, in their order. Those in the checkpoint come first.
-    var ownStepNames: [String] {
-        let kept: [String] = ScriptRun.checkpointedNames(of: self).map { String(decoding: $0, as: UTF8.self) }
-        return kept.filter { !JobStep.isInternal(name: $0) && stepList.offset(of: $0) == nil }
-            + stepList.filter { !$0.isInternal }.map(\.name)
-    }
-
-    /// A step that has only failed so far counts too.
-    var hasOwnSteps: Bool { stepList.contains(where: \.showsProgress) || checkpoint != nil && !ownStepNames.isEmpty }
 }

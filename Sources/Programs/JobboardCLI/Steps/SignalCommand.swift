@@ -20,44 +20,25 @@ struct SignalCommand: AsyncParsableCommand, JobCommand {
             Manual: Docs/Workflows.md#signals
             """)
 
-    @Argument(help: ArgumentHelp("The job's uuid, unless --key is given, and then the signal's name.", valueName: "word"))
-    var words: [String] = []
-
-    @Option(help: ArgumentHelp("Send it to the job that holds this key.", valueName: "key"))
-    var key: String?
-
-    @Option(help: ArgumentHelp("The signal's value. At most 64 KiB.", valueName: "JSON|@FILE|-"))
-    var value: String?
-
+    @OptionGroup var signal: SignalOptions
     @OptionGroup var idempotency: IdempotencyOptions
     @OptionGroup var board: BoardOptions
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var output: OutputOptions
 
     func validate() throws {
-        guard words.count == (key == nil ? 2 : 1) else {
+        guard signal.words.count == (signal.key == nil ? 2 : 1) else {
             throw ValidationError("specify a job id or --key, and then the signal's name")
         }
     }
 
     func run() async throws {
         try RunFolder.requireStep(for: "signal")
-        let json = try value.map { text throws(CommandFailure) in try JSONArgument.read(text, option: "--value") }
-        let (target, board) = try await target()
+        let json = try signal.json()
+        let (target, board) = try await signal.target(of: self)
         let job = try await cluster.withClient(board: board, key: idempotency.key) {
-            try await $0.signal(target, words[words.count - 1], json: json ?? [])
+            try await $0.signal(target, signal.name, json: json)
         }
         try JobPrinter.printOne(job, output.format)
-    }
-
-    private func target() async throws -> (SignalTarget, board: String) {
-        if let key { return (.key(key), board.board) }
-        switch TypedID(argument: words[0]) {
-        case .whole(let id): return (.job(id), board.board)
-        case .start(let digits):
-            let found = try await job(startingWith: digits)
-            return (.job(found.id), found.board)
-        case nil: throw CommandFailure.usage(Console.printable("'\(words[0])' is not a job's uuid; for a key, use --key"))
-        }
     }
 }

@@ -1,19 +1,17 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
-import FoundationEssentials
 import Jobboard
 import WireFormat
 
 /// `jobboard step`: workflows in scripts.
-struct StepCommand: AsyncParsableCommand {
+struct StepCommand: ScriptCommand {
     static let configuration = CommandConfiguration(
         commandName: "step",
         abstract: "In a script under 'jobboard work': run a step once, sleep, wait for a signal, or call jobs.",
         discussion: """
-            Each command prints the value of its step if that is settled. Otherwise it exits with 9, and the script must end, as \
-            it does with 'set -e'. When the job wakes, the script runs again from the top. Exit code 10 means that the step \
-            failed or timed out.
+            Each command prints the value of its step if that is settled. Otherwise it ends the script, which runs again from \
+            the top when the job wakes. Exit code 10 means that the step failed or timed out.
 
             Example:
               set -e
@@ -23,11 +21,11 @@ struct StepCommand: AsyncParsableCommand {
             Manual: Docs/CommandLine.md#workflows-in-scripts, Docs/Commands/Workflows.md#jobboard-step
             """,
         subcommands: [
-            StepRunCommand.self, Sleep.self, Wait.self, Call.self, CallAll.self, StepFirstCommand.self, StepContinueCommand.self,
-            StepVersionCommand.self,
+            StepRunCommand.self, Sleep.self, Wait.self, StepAnswerCommand.self, Call.self, CallAll.self, StepFirstCommand.self,
+            StepContinueCommand.self, StepVersionCommand.self,
         ])
 
-    struct Sleep: AsyncParsableCommand {
+    struct Sleep: ScriptCommand {
         static let configuration = CommandConfiguration(
             commandName: "sleep", abstract: "Suspend the job for some time.",
             discussion: """
@@ -55,16 +53,16 @@ struct StepCommand: AsyncParsableCommand {
         func run() async throws {
             let end: StepDeadline = until.map { .at($0) } ?? length?.deadline ?? .after(.zero)
             try await options.withRun(board, cluster) { run in
-                _ = try await run.settled(wait: NewStep(options.step, .sleep(end)))
+                _ = try await run.settled(.wait(NewStep(options.step, .sleep(end))))
             }
         }
     }
 
-    struct Wait: AsyncParsableCommand {
+    struct Wait: ScriptCommand {
         static let configuration = CommandConfiguration(
             commandName: "wait", abstract: "Wait for a signal, and print its value as JSON.",
             discussion: """
-                In a loop, each wait takes the next signal.
+                In a loop, each wait takes the next signal. If that is a request, 'jobboard step answer' answers it.
 
                 Example:
                   jobboard step wait approval --for 3d
@@ -97,12 +95,14 @@ struct StepCommand: AsyncParsableCommand {
             }
             try await options.withRun(board, cluster) { run in
                 let wait = NewStep(options.step, .signal(signal ?? options.step, timeout: end))
-                try ScriptRun.print(json: run.result(of: try await run.settled(wait: wait)))
+                let step = try await run.settled(.wait(wait)).steps[0]
+                try run.folder?.note(step, asWaitNamed: options.step)
+                try ScriptRun.print(json: run.result(of: step))
             }
         }
     }
 
-    struct Call: AsyncParsableCommand {
+    struct Call: ScriptCommand {
         static let configuration = CommandConfiguration(
             commandName: "call", abstract: "Post a child job, wait for it, and print its result as JSON.",
             discussion: """
@@ -119,7 +119,7 @@ struct StepCommand: AsyncParsableCommand {
 
         @OptionGroup var fields: NewJobOptions
 
-        @Option(help: ArgumentHelp("The child's key. If another job holds it, wait for that one.", valueName: "key"))
+        @Option(help: ArgumentHelp("The child's key. If a job of this name holds it, wait for that one.", valueName: "key"))
         var key: String?
 
         @OptionGroup var children: ChildOptions
@@ -128,17 +128,19 @@ struct StepCommand: AsyncParsableCommand {
 
         func run() async throws {
             var child = try fields.newJob(named: name, id: .random())
+            child.markIDAsMadeUp()
             child.key = key
             let call = children.call(child, as: options.step)
             try await options.withRun(board, cluster) { run in
-                for step in try await run.settled(calls: [call], childBoard: children.childBoard) {
+                let request = ScriptReplay.Request.calls([call], list: nil, board: children.childBoard ?? run.board)
+                for step in try await run.settled(request, childBoard: children.childBoard).steps {
                     try ScriptRun.print(json: run.result(of: step))
                 }
             }
         }
     }
 
-    struct CallAll: AsyncParsableCommand {
+    struct CallAll: ScriptCommand {
         static let configuration = CommandConfiguration(
             commandName: "call-all", abstract: "Post a file of child jobs, wait for all, and print their results in order.",
             discussion: """
@@ -164,7 +166,9 @@ struct StepCommand: AsyncParsableCommand {
         func run() async throws {
             let calls = try await readCalls()
             try await options.withRun(board, cluster) { run in
-                let steps = try await run.settled(calls: calls, under: options.step, childBoard: children.childBoard)
+                let request = ScriptReplay.Request.calls(calls, list: options.step, board: children.childBoard ?? run.board)
+                let steps = try await run.settled(request, childBoard: children.childBoard).steps
+                if calls.isEmpty { try run.folder?.add([options.step], to: .empty) }
                 for result in try run.results(of: steps) { try ScriptRun.print(json: result) }
             }
         }
@@ -199,8 +203,7 @@ struct ChildOptions: ParsableArguments {
 
     func call(_ job: NewJob, as step: String) -> NewStep {
         var child = job
-        let inherited = ProcessInfo.processInfo.environment["TRACEPARENT", default: ""]
-        if child.traceparent == nil, !inherited.isEmpty { child.traceparent = inherited }
+        child.inheritTrace()
         return NewStep(step, calling: child, isDetached: detach)
     }
 }

@@ -4,11 +4,11 @@ import CommandSupport
 import Jobboard
 
 /// `jobboard step continue-with`.
-struct StepContinueCommand: AsyncParsableCommand {
+struct StepContinueCommand: ScriptCommand {
     static let configuration = CommandConfiguration(
         commandName: "continue-with", abstract: "Start the job again with new details, and without its steps.",
         discussion: """
-            It exits with 9, and the job starts again when the script has ended. The job loses its checkpoint and progress too.
+            It ends the script, and the job starts again. The job loses its checkpoint and progress too.
 
             Example:
               balance=$(cat)
@@ -30,7 +30,8 @@ struct StepContinueCommand: AsyncParsableCommand {
         try await claim.withRun(board, cluster) { run in
             guard !run.isInStep else { throw run.rejection("continue-with can't be called inside a step") }
             let folder = try run.requireFolder(for: "continue-with")
-            let job = try await run.begin([])
+            let job = try await run.begin()
+            if let reason = run.replay(of: job).obstacleToEnd(isContinuing: true) { throw run.hold(reason) }
             try folder.add(job.steps.filter(\.mayHaveSignal).map(\.name), to: .unread)
             try folder.add([String(decoding: json, as: UTF8.self)], to: .continued)
             throw CommandFailure(.suspended, code: "", "")

@@ -2,10 +2,9 @@ import ArgumentParser
 import BoardRules
 import CommandSupport
 import Jobboard
-import WireFormat
 
 /// `jobboard step first`.
-struct StepFirstCommand: AsyncParsableCommand {
+struct StepFirstCommand: ScriptCommand {
     static let configuration = CommandConfiguration(
         commandName: "first", abstract: "Wait for the first of several signals, sleeps and children, and print the winner.",
         discussion: """
@@ -35,8 +34,11 @@ struct StepFirstCommand: AsyncParsableCommand {
     func run() async throws {
         let members = try waits.map(step(for:))
         try await options.withRun(board, cluster) { run in
-            let winner = try await run.settled(race: options.step, of: members, childBoard: children.childBoard)
-            let value = try run.result(of: winner.step)
+            _ = try run.requireFolder(for: "first")
+            let request = ScriptReplay.Request.race(options.step, members, board: children.childBoard ?? run.board)
+            let winner = try await run.settled(request, childBoard: children.childBoard)
+            try run.folder?.note(winner.steps[0], asWaitNamed: options.step)
+            let value = try run.result(of: winner.steps[0])
             try ScriptRun.print(json: Array(#"{"index":\#(winner.index),"value":"#.utf8) + value + [UInt8(ascii: "}")])
         }
     }
@@ -49,22 +51,12 @@ struct StepFirstCommand: AsyncParsableCommand {
         case "signal": action = .signal(text)
         case "sleep": action = WaitLength(argument: text).map { .sleep($0.deadline) }
         case "until": action = JobTimestamp(argument: text).map { .sleep(.at($0)) }
-        case "call": return children.call(try child(text), as: "")
+        case "call": return children.call(try JSONArgument.job(namedBy: text, option: "call"), as: "")
         default: action = nil
         }
         guard let action else {
             throw CommandFailure.usage(Console.printable("'\(wait)' is not signal:NAME, sleep:DURATION, until:TIME or call:JOB"))
         }
         return NewStep("", action)
-    }
-
-    private func child(_ text: String) throws -> NewJob {
-        guard text.hasPrefix("{") || text.hasPrefix("@") else { return NewJob(name: text) }
-        let json = try JSONArgument.read(text, option: "call", deepest: JSONReader.maximumDepth + 1)
-        do {
-            return try NewJobJSON.read(json)
-        } catch {
-            throw CommandFailure.usage("call: \(error.message)")
-        }
     }
 }

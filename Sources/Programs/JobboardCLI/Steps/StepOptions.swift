@@ -44,12 +44,16 @@ struct StepClaimOptions: ParsableArguments {
     }
 
     func withRun(_ board: BoardOptions, _ cluster: ClusterOptions, _ body: (ScriptRun) async throws -> Void) async throws {
+        try await withClaim(board, cluster) { try await $0.perform(body) }
+    }
+
+    /// For a command that is no step, so that its failure doesn't end the script.
+    func withClaim(_ board: BoardOptions, _ cluster: ClusterOptions, _ body: (ScriptRun) async throws -> Void) async throws {
         guard let job, let who, let fence else {
             throw CommandFailure.usage("run this in a command of 'jobboard work', or specify --job, --who and --fence")
         }
         try await cluster.withClient(board: board.board) { client in
-            try await ScriptRun(client: client, board: client.board, id: job, who: who, fence: fence, folder: folder)
-                .perform(body)
+            try await body(ScriptRun(client: client, board: client.board, id: job, who: who, fence: fence, folder: folder))
         }
     }
 }

@@ -6,12 +6,12 @@ import Jobboard
 import WireFormat
 
 /// `jobboard step run`.
-struct StepRunCommand: AsyncParsableCommand {
+struct StepRunCommand: ScriptCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Run a command unless it has succeeded before, and print its output.",
         discussion: """
             The command's standard output is recorded. A command that fails is tried again, while the job is suspended. The \
-            last error is recorded and printed as JSON, and the exit code is 10.
+            last error is recorded and printed as JSON, with the end of standard error as its stack, and the exit code is 10.
 
             Examples:
               jobboard step run charge -- ./charge.sh "$order"
@@ -43,10 +43,10 @@ struct StepRunCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await options.withRun(board, cluster) { run in
-            let job = try await run.begin([options.step])
-            try run.require(options.step, toBe: .step, in: job)
-            let recorded = try run.step(options.step, kind: .value, of: job)
-            let step = if let recorded { recorded } else { try await perform(in: run, job) }
+            let job = try await run.begin()
+            var replay = run.replay(of: job)
+            let recorded = try run.ask(&replay) { try $0.step(options.step) }
+            let step = if let recorded { recorded } else { try await perform(in: run, job, &replay) }
             try run.pass([options.step])
             if step.state == .failed { try ScriptRun.print(json: step.value) }
             let value = try run.result(of: step)
@@ -55,44 +55,44 @@ struct StepRunCommand: AsyncParsableCommand {
         }
     }
 
-    private func perform(in run: ScriptRun, _ job: Job) async throws -> JobStep {
-        let earlier: [JobStep] = job.stepList.attempts(of: options.step)
-        if let last = earlier.last, last.state == .pending { throw try await run.suspend(forAttempt: last.name) }
-        try await prepare(run, job, isNew: earlier.isEmpty)
+    private func perform(in run: ScriptRun, _ job: Job, _ replay: inout ScriptReplay) async throws -> JobStep {
+        if let backoff = replay.backoff(of: options.step) { throw try await run.suspend(forAttempt: backoff) }
+        let earlier: Int = replay.failedAttempts(of: options.step)
+        try await prepare(run, job, replay, isNew: earlier == 0)
         let signals = run.folder != nil ? try Self.outliveCancel(of: run) : nil
         defer { withExtendedLifetime(signals) {} }
         let outcome = await outcome(in: run)
         if signals != nil, StopSignals.hasArrived {
             let late: NewStep.Action = (try? .value(value(of: outcome.output))) ?? .unstored
-            if outcome.end == .exited(0) { await run.recordLate(NewStep(options.step, late)) }
+            if outcome.isSuccess { await run.recordLate(NewStep(options.step, late)) }
             Self.terminate()
         }
-        if outcome.wasKilled { throw run.hold("step '\(options.step)' did not end when it was stopped: \(outcome.failure)") }
         func timed(_ name: String, _ action: NewStep.Action) -> NewStep {
             var new = NewStep(name, action)
             if run.folder != nil { new.runMilliseconds = outcome.milliseconds }
             return new
         }
         var step = JobStep(options.step, .value, startedOn: .now)
-        guard outcome.end == .exited(0) else {
+        guard outcome.isSuccess else {
             // Without a worker, the failed attempts are failures of the job.
-            let count: Int = run.folder == nil ? job.countedFailures : earlier.count
+            let count: Int = run.folder == nil ? job.countedFailures : earlier
             let isLast = try isLast(outcome, earlier: count, run, job)
             try await run.markUnrecordedErrors(of: job)
-            guard isLast else {
+            let delay = policy.delay(earlier: count)
+            let error = outcome.errorJSON(in: job)
+            if !isLast, let attempt = replay.attempt(of: step.name, error: error, delayMilliseconds: delay) {
                 let text = Console.printable("attempt \(count + 1) of step '\(step.name)' failed: \(outcome.failure)")
-                let delay = policy.delay(earlier: count)
                 guard run.folder != nil else {
                     let pause: Duration? = delay.map { .milliseconds($0) }
                     _ = try await run.client.abandon(job.id, worker: run.who, fence: run.fence, delay: pause, failure: text)
                     throw CommandFailure(.suspended, code: "postponed", text)
                 }
-                let name = job.stepList.nameOfNextAttempt(of: step.name)
-                try await run.record([timed(name, .attempt(of: step.name, error: outcome.errorJSON, delayMilliseconds: delay))])
+                try await run.record([timed(attempt.name, attempt.action)])
                 Console.warn("job \(job.id): \(text)")
-                throw try await run.suspend(forAttempt: name)
+                throw try await run.suspend(forAttempt: attempt.name)
             }
-            step.settle(as: .failed, value: outcome.errorJSON, at: .now)
+            step.settle(as: .failed, value: error, at: .now)
+            try? await run.record(marks: replay.marks(for: step.name, hasFailed: true))
             try await run.record(result: timed(step.name, .error(step.value)))
             return step
         }
@@ -107,27 +107,28 @@ struct StepRunCommand: AsyncParsableCommand {
     }
 
     /// What must happen before the command runs. `isNew`: this is its first attempt.
-    private func prepare(_ run: ScriptRun, _ job: Job, isNew: Bool) async throws {
-        if isNew { try await run.requireNoSkippedStep(before: options.step, asking: [options.step], in: job) }
+    private func prepare(_ run: ScriptRun, _ job: Job, _ replay: ScriptReplay, isNew: Bool) async throws {
+        try await run.requireNoObstacle(before: [options.step], in: job)
         try run.endIfCheck()
         try run.requireRunningWorker()
-        try run.requireRoom(for: [NewStep(options.step, .unstored)], in: job)
-        run.warnOfOlderCode(in: job)
+        try await run.record(marks: replay.marks(for: options.step))
         if CommandLine.arguments.dropLast(command.count).contains(where: { $0.hasPrefix("--timeout") }) {
             Console.note("--timeout limits only requests to the cluster; to limit the command, use --max-run")
         }
         let handled: [String] = isNew ? try await run.errorsToMark(in: job) : []
         if !handled.isEmpty { try await run.record([], handled: handled) }
+        run.folder?.noteNewWork()
         try? run.folder?.add([options.step], to: .performed)
     }
 
     private func outcome(in run: ScriptRun) async -> StepProcess.Outcome {
-        let (words, limit) = (SystemText.lastArguments(command), policy.maxRun ?? RunFolder.inheritedLimit)
+        let words = SystemText.lastArguments(command)
+        let limit = policy.maxRun ?? RunFolder.inheritedLimit
         do {
-            return try await StepProcess(words: words, job: run.id, limit: limit, grace: policy.grace).run()
+            return try await StepProcess(words: words, job: run.id, step: options.step, limit: limit, grace: policy.grace).run()
         } catch {
             // As a shell would say.
-            return StepProcess.Outcome(end: .exited(127), lastErrorLine: Console.printable(error.description))
+            return StepProcess.Outcome(end: .exited(127), lastErrorLines: [Console.printable(error.description)])
         }
     }
 

@@ -4,7 +4,7 @@ import CommandSupport
 import Jobboard
 
 /// `jobboard step version`.
-struct StepVersionCommand: AsyncParsableCommand {
+struct StepVersionCommand: ScriptCommand {
     static let configuration = CommandConfiguration(
         commandName: "version", abstract: "Print whether the job should take the new path of a changed script.",
         discussion: """
@@ -31,30 +31,21 @@ struct StepVersionCommand: AsyncParsableCommand {
         try claim.check(name, "a version's name", longest: BoardLimits().nameBytes - JobStep.versionPrefix.utf8.count)
         let step = JobStep.versionPrefix + name
         try await claim.withRun(board, cluster) { run in
-            let folder = try run.requireFolder(for: "version")
-            var job = try await run.begin([])
-            if try run.step(step, kind: .value, of: job) == nil {
-                let new = NewStep(step, .value(Array("\(!Self.hasPassed(job, in: folder))".utf8)))
-                // The steps after it must still be compared.
-                if run.isCheck { return try ScriptRun.print(json: new.value) }
-                try run.requireRoom(for: [new], in: job)
-                try await run.record([new])
-                job = try await run.claimedJob()
-            }
-            try run.pass([step])
-            if let recorded = try run.step(step, kind: .value, of: job) { try ScriptRun.print(json: run.result(of: recorded)) }
+            _ = try run.requireFolder(for: "version")
+            // A command in the background may record its answer first, so the job is read again.
+            while let new = try Self.answer(step, in: try await run.begin(), run) { try await run.record(new) }
         }
     }
 
-    private static func hasPassed(_ job: Job, in folder: RunFolder) -> Bool {
-        let (steps, passed) = (job.stepList, folder.passed)
-        // A step that this run has added says nothing about the earlier ones.
-        let replayed = passed.subtracting(folder.names(in: .performed))
-        let own = steps.indices.filter { !steps[$0].isInternal && replayed.contains(Array(steps[$0].name.utf8)) }
-        return steps.hasPassed(besides: passed, own: own)
-            || ScriptRun.checkpointedNames(of: job).contains { (bytes: [UInt8]) -> Bool in
-                let name = String(decoding: bytes, as: UTF8.self)
-                return !JobStep.isInternal(name: name) && !passed.contains(bytes) && steps.offset(of: name) == nil
-            }
+    /// Prints the answer, or returns the steps to record first. Inlined, it crashes the optimiser of Swift 6.3.1.
+    @inline(never)
+    private static func answer(_ step: String, in job: Job, _ run: ScriptRun) throws -> [NewStep]? {
+        var replay = run.replay(of: job)
+        let answer = try run.ask(&replay) { try $0.version(step) }
+        // In a check, the steps after it must still be compared.
+        if answer.isNew, !run.isCheck { return replay.marks(for: step) + [NewStep(version: step, answer: answer.value)] }
+        try run.pass([step])
+        try ScriptRun.print(json: answer.value)
+        return nil
     }
 }

@@ -11,7 +11,7 @@ struct StepsCommand: AsyncParsableCommand, JobCommand {
         abstract: "List the steps of a job, in the order in which they were recorded.",
         discussion: """
             Those of a complete job come from a node's disk, without the large results of its children. -o id prints the steps' \
-            names. A table folds the failed attempts of a step into its row.
+            names. A table lists the earlier attempts of a step below its row, with their errors.
 
             Example:
               jobboard steps 0b8a7a3e
@@ -34,17 +34,21 @@ struct StepsCommand: AsyncParsableCommand, JobCommand {
 
     func run() async throws {
         let steps = try await cluster.withClient(board: board.board) { try await $0.everyStep(of: job) }
-        let rows: [ShownStep] = output.format == .table ? ShownStep.fold(steps) : steps.map { ShownStep(step: $0) }
+        let listed: [JobStep] = steps.filter { !$0.isMark }
+        let rows: [ShownStep] =
+            output.format == .table
+            ? ShownStep.fold(listed).flatMap { [$0] + $0.earlierAttempts } : listed.map { ShownStep(step: $0) }
         try RowPrinter.print(
             rows, output.format, columns: Self.columns, id: { $0.step.name }, json: { $0.write($1.step) }, cells: Self.cells)
     }
 
     private static func cells(of row: ShownStep) -> [String] {
-        let (until, child): (String?, String?) = (row.until.map(RFC3339.text), row.step.child?.id.description)
+        let until: String? = row.until.map(RFC3339.text)
+        let child: String? = row.step.child?.id.description
         let attempts: String = row.attempts.map { "\($0)" } ?? ""
         return [
-            row.name, row.kind.name, row.state, RFC3339.text(row.step.startedOn), row.took ?? "", attempts, until ?? "",
-            row.step.signal ?? "", child ?? "", StepText.excerpt(row.step.value),
+            row.name, row.kindName, row.state, RFC3339.text(row.step.startedOn), row.took ?? "", attempts, until ?? "",
+            row.step.signal ?? "", child ?? "", StepText.value(of: row.step),
         ]
     }
 }
@@ -52,7 +56,8 @@ struct StepsCommand: AsyncParsableCommand, JobCommand {
 extension JobboardClient {
     /// With the results of children, however large they are.
     func everyStep(of id: JobID, board: String? = nil) async throws(JobboardError) -> [JobStep] {
-        var (steps, next) = ([JobStep](), 0 as Int?)
+        var steps = [JobStep]()
+        var next = 0 as Int?
         while let offset = next {
             let page = try await stepsPage(of: id, from: offset, board: board)
             steps += page.steps

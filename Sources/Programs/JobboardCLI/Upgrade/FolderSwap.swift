@@ -30,7 +30,8 @@ struct FolderSwap {
 
     init(path given: String) throws {
         let path = Self.resolved(given)
-        let (exists, isKept) = (access(path, F_OK) == 0, access(path + Self.keptSuffix, F_OK) == 0)
+        let exists = access(path, F_OK) == 0
+        let isKept = access(path + Self.keptSuffix, F_OK) == 0
         guard exists || isKept else { throw CommandFailure(.notFound, code: "not_found", "\(given): no such folder") }
         guard !path.hasSuffix(Self.keptSuffix), !path.hasSuffix(".upgrading") else {
             throw CommandFailure.usage("\(given) is left from a conversion; name the node's own folder")
@@ -43,7 +44,8 @@ struct FolderSwap {
             // Reading first keeps a lock file out of a folder that is no data folder.
             _ = try OldFolder(on: disk)
             lock = try PosixDisk(path: source, access: .owner)
-            (old, isOld) = (try OldFolder(on: disk), LegacyDataFolder.isLegacy(disk))
+            old = try OldFolder(on: disk)
+            isOld = LegacyDataFolder.isLegacy(disk)
         } catch {
             throw CommandFailure.usage("data folder \(given): \(error)")
         }
@@ -113,7 +115,8 @@ struct FolderSwap {
             return String(cString: real)
         }
         // Between the two renames, a link to the folder leads nowhere.
-        let (isMissing, name) = (errno == ENOENT, String(path.reversed().drop { $0 == "/" }.reversed()))
+        let isMissing = errno == ENOENT
+        let name = String(path.reversed().drop { $0 == "/" }.reversed())
         var target = [UInt8](repeating: 0, count: Int(PATH_MAX))
         guard isMissing, case let count = readlink(name, &target, target.count), count > 0 else { return name }
         let text = String(decoding: target[..<count], as: UTF8.self)

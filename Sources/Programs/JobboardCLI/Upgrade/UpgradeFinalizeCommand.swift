@@ -10,7 +10,7 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
         abstract: "Raise the cluster to the newest format. This can't be undone.",
         discussion: """
             Run it when all nodes have the new version and you won't go back: older versions can neither open the data folders \
-            nor join afterwards. All nodes must be serving. Clients are not affected.
+            nor join afterwards. All nodes must be serving. Read the changelog first, since a format may change rules.
 
             Nodes of 0.6.0 with an older format are raised to format 6, after which they can be upgraded.
 
@@ -28,7 +28,8 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
         let reports = try await ClusterStatus.ask(cluster)
         if let failure = ClusterStatus.failure(reports) { throw failure }
         let progress = UpgradeProgress(reports: reports)
-        let (old, new) = (progress.format, progress.target)
+        let old = progress.format
+        let new = progress.target
         if old < new {
             if let obstacle = progress.obstacle { throw obstacle }
             guard try confirmation.allows("raise the cluster from format \(old) to \(new), after which no node can be downgraded")

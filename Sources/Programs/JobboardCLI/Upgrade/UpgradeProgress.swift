@@ -17,7 +17,8 @@ struct UpgradeProgress {
     var format: UInt16 { formats.map(\.cluster).max() ?? 1 }
     /// The format that finalizing leads to. This version doesn't serve a cluster that is too old, so that takes a step between.
     var target: UInt16 {
-        let (oldest, newest) = (DataFormat.oldestServed.rawValue, formats.map(\.newest).reduce(DataFormat.newest.rawValue, max))
+        let oldest = DataFormat.oldestServed.rawValue
+        let newest = formats.map(\.newest).reduce(DataFormat.newest.rawValue, max)
         return format < oldest && formats.contains { $0.newest < newest } ? oldest : newest
     }
     /// The newest format that the cluster or any folder has.

@@ -29,10 +29,13 @@ struct CommandHandler: Sendable {
 
     /// - Throws: `CannotRun` if the command could not be started. Then nothing was done for the job, and it has not failed.
     func handle(_ claim: JobboardWorker.Context) async throws -> JobboardWorker.Verdict {
-        let (folder, stop) = (RunFolder.random(for: claim.job), StopButton())
+        let folder = RunFolder.random(for: claim.job)
+        let stop = StopButton()
         defer { folder.remove() }
         // The cluster doesn't see the steps in a checkpoint, so it would take the next one for the job's first.
         if claim.job.stepList.isEmpty { try await markUnrecordedErrors(claim, folder) }
+        // Without its folder, the script fails at its first step.
+        try? folder.noteEarlierRuns(of: claim.job, claim: scriptRun(claim, folder).credential)
         let result: JobProcess.Result
         do {
             result = try await withGracefulShutdownHandler {
@@ -55,6 +58,9 @@ struct CommandHandler: Sendable {
             return .abandon()
         }
         let noted: JobboardWorker.Verdict? = hasNotes ? try await verdict(notedIn: folder, result, claim) : nil
+        if noted == nil, result.isSuccess, let reason = try await scriptRun(claim, folder).prepareToConsume(claimed: claim.job) {
+            throw JobboardWorker.Suspend(holding: reason)
+        }
         let verdict = noted ?? result.verdict(limit: limit)
         if case .abandon(_, let failure?) = verdict { Self.report(failure, of: claim) }
         return verdict
@@ -110,9 +116,7 @@ struct CommandHandler: Sendable {
         if let failure = folder.lines(of: .broken).first { return .abandon(failure: "a step command failed: \(failure)") }
         if folder.has(.putOff) { throw JobboardWorker.Suspend(delay: .zero) }
         if let details = folder.lines(of: .continued).first {
-            let names = folder.names(in: .unread).subtracting(folder.passed)
-            let unread: [String] = names.map { String(decoding: $0, as: UTF8.self) }.sorted()
-            throw JobboardWorker.Suspend(continuingWith: Array(details.utf8), unread: unread)
+            throw JobboardWorker.Suspend(continuingWith: Array(details.utf8), unread: folder.unreadWaits)
         }
         if let reason = folder.lines(of: .postponed).first {
             claim.logger.warning("job postponed", metadata: ["jobboard.reason": "\(reason)"])
@@ -191,7 +195,8 @@ struct CommandHandler: Sendable {
             "JOBBOARD_JOB", "JOBBOARD_NAME", "JOBBOARD_FENCE", "JOBBOARD_BOARD", "JOBBOARD_WHO", "JOBBOARD_LAST_PROGRESS",
             "JOBBOARD_CHECKPOINT", "JOBBOARD_GROUP", "JOBBOARD_CLAIMS", "JOBBOARD_FAILURES", "JOBBOARD_SCHEDULED_FOR",
             "TRACEPARENT", "JOBBOARD_JOB_FILE", RunFolder.variable, ScriptRun.inStepVariable, ServiceManager.variable,
-            RunFolder.modeVariable, RunFolder.startVariable, RunFolder.limitVariable,
+            RunFolder.modeVariable, RunFolder.startVariable, RunFolder.limitVariable, RunFolder.workerVariable,
+            StepProcess.nameVariable,
         ]
         let own = names.map { Array("\($0)=".utf8) }
         return SystemText.environment(with: credentials.merging(["JOBBOARD_NODES": nodes]) { $1 }).filter { entry in

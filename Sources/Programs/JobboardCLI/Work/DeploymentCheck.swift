@@ -6,10 +6,12 @@ import Jobboard
 
 /// `jobboard work --check`: replays jobs with a script, to find those that it would hold.
 struct DeploymentCheck: Sendable {
-    /// The commands that a script may run in a check. `step`, `post` and `signal` look after themselves.
+    /// The commands that a script may run in a check. `step`, `post`, `signal`, `ask` and `emit` look after themselves.
     private static let allowed: Set<String> = [
-        "", "step", "post", "signal", "steps", "show", "list", "count", "parents", "dependants", "history", "owner", "explain",
+        "", "step", "post", "signal", "ask", "emit", "steps", "show", "list", "count", "parents", "dependants", "history",
+        "owner", "explain",
         "status", "clock now", "board list", "board show", "group list", "group show", "schedule list", "schedule show",
+        "follow", "logs",
     ]
 
     let handler: CommandHandler
@@ -27,6 +29,7 @@ struct DeploymentCheck: Sendable {
         if words == ["extend"] { exit(ExitStatus.ok.rawValue) }
         let command = Console.printable(words.joined(separator: " "))
         try? folder.add(["it can't be checked, since the script runs 'jobboard \(command)' between steps"], to: .held)
+        folder.endScript()
         exit(ExitStatus.suspended.rawValue)
     }
 
@@ -34,7 +37,8 @@ struct DeploymentCheck: Sendable {
         // The findings alone go to standard output, and the scripts' output to standard error.
         let findings = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3)
         dup2(STDERR_FILENO, STDOUT_FILENO)
-        var (checked, held) = (0, 0)
+        var checked = 0
+        var held = 0
         try await withThrowingTaskGroup(of: String?.self) { group in
             func collect(_ finding: String?) {
                 guard let finding else { return }
@@ -45,7 +49,10 @@ struct DeploymentCheck: Sendable {
             while let (job, json) = try await jobs.next(named: names) {
                 if checked >= concurrency, let finding = try await group.next() { collect(finding) }
                 checked += 1
-                group.addTask { try await finding(for: job, json) }
+                group.addTask {
+                    let reason: String? = try await misfit(of: job, json, client)
+                    return reason.map { "\(job.id)\t\(Console.printable(job.name))\t\(Console.printable($0))\n" }
+                }
             }
             for try await finding in group { collect(finding) }
         }
@@ -55,20 +62,30 @@ struct DeploymentCheck: Sendable {
         Console.note("checked \(all) with steps; the script would hold none")
     }
 
-    private func finding(for job: Job, _ json: [UInt8]) async throws -> String? {
+    /// - Parameter json: nil for a job that the cluster has just shown, which lacks its children's large results.
+    private func misfit(of job: Job, _ json: [UInt8]?, _ client: JobboardClient) async throws -> String? {
+        var whole: [UInt8] = json ?? []
+        do {
+            if json == nil { whole = try await client.withResults(job).printedJSON }
+        } catch {
+            guard error.code == .notFound else { throw error }
+            return error.reason == .forgotten ? "it can't be checked, since \(error.message)" : nil
+        }
         let folder = RunFolder.random(for: job, isCheck: true)
         defer { folder.remove() }
-        let result = try await handler.run(job, worker: "check", jobFile: try folder.save(json), in: folder)
+        let result = try await handler.run(job, worker: "check", jobFile: try folder.save(whole), in: folder)
         var reason = folder.reasonToHold(after: result)
         if reason == nil, !result.isSuccess, !folder.hasEnding || !folder.lines(of: .broken).isEmpty {
             reason = Console.printable(
                 "it can't be checked, since the script failed with \(result.failure(limit: handler.limit))")
         }
-        return reason.map { "\(job.id)\t\(Console.printable(job.name))\t\($0)\n" }
+        guard reason == nil, result.isSuccess, !folder.hasEnding else { return reason }
+        let run = ScriptRun(client: client, board: job.board, id: job.id, who: "check", fence: 0, folder: folder)
+        return try await run.prepareToConsume(claimed: job)
     }
 }
 
-/// The unfinished jobs that have steps, of boards or of a listing in a file, each with its JSON.
+/// The unfinished jobs that have steps, of boards or of a listing in a file, the latter with their JSON.
 private struct ListedJobs {
     private let client: JobboardClient
     private var records: ArraySlice<FileRecord> = []
@@ -91,7 +108,7 @@ private struct ListedJobs {
         records += splitter.finish()
     }
 
-    mutating func next(named names: [String]) async throws -> (Job, [UInt8])? {
+    mutating func next(named names: [String]) async throws -> (Job, [UInt8]?)? {
         while let record = records.popFirst() {
             let job: Job
             do { job = try Job(listed: record.text) } catch {
@@ -103,13 +120,12 @@ private struct ListedJobs {
             guard names.isEmpty || names.contains(link.name), let job = try await client.jobIfKnown(link.id, board: link.board),
                 Self.needsCheck(job)
             else { continue }
-            let whole = try await client.withResults(job)
-            return (whole, whole.printedJSON)
+            return (job, nil)
         }
         return nil
     }
 
     private static func needsCheck(_ job: Job) -> Bool {
-        (job.state == .unclaimed || job.state == .claimed) && (!job.steps.isEmpty || job.hasOwnSteps)
+        (job.state == .unclaimed || job.state == .claimed) && (!job.steps.isEmpty || ScriptReplay(job, notes: nil).hasSteps)
     }
 }

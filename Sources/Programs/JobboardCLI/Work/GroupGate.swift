@@ -27,7 +27,8 @@ final class GroupGate: Sendable {
         defer { running.withLock { $0[fence] = nil } }
         let stopping = await lost(among: earlier)
         if !stopping.isEmpty {
-            let (limit, end) = (await maxRunning(in: group, on: job.board), ContinuousClock.now + Self.longestWait)
+            let limit = await maxRunning(in: group, on: job.board)
+            let end = ContinuousClock.now + Self.longestWait
             while !jobs(stopping).isEmpty, jobs(earlier).count >= limit, ContinuousClock.now < end {
                 // Waiting here would use up its time limit.
                 if job.maxRun != nil { return .abandon(delay: .seconds(1)) }

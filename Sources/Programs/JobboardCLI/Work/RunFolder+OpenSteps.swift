@@ -7,6 +7,7 @@ import Glibc
 extension RunFolder {
     /// The lock lasts as long as this process.
     func openStep() throws(CommandFailure) {
+        try add(["\(getpid())"], to: .commands)
         try add([], to: .borders)
         let file = open(path(of: .borders), O_RDONLY | O_CLOEXEC)
         while file >= 0, flock(file, LOCK_SH) != 0, errno == EINTR {}

@@ -2,16 +2,20 @@ import CommandSupport
 
 /// The rules for posts and signals outside steps, which would be repeated whenever the job resumes.
 extension RunFolder {
+    static var isInStep: Bool { SystemText.variable(ScriptRun.inStepVariable) == SystemText.variable("JOBBOARD_JOB") }
+
     /// Before a post or a signal. A script that has no steps may send those freely.
     static func requireStep(for command: String) throws(CommandFailure) {
-        guard let folder = inherited, SystemText.variable(ScriptRun.inStepVariable) != SystemText.variable("JOBBOARD_JOB")
-        else { return }
+        guard let folder = inherited, !isInStep else { return }
         try folder.requireNoEnding()
         guard folder.start == .noSteps, !folder.has(.asked) else {
             let reason = "'jobboard \(command)' outside a step would be repeated; \(remedy(for: command))"
             throw folder.refuse(CommandFailure(.stepFailed, code: "failed", reason))
         }
-        if folder.isCheck { throw folder.unwind(.putOff, "check") }
+        if folder.isCheck {
+            defer { folder.endScript() }
+            throw folder.unwind(.putOff, "check")
+        }
         // Such a script needs no temporary folder, and without one it can't begin a step either.
         try? folder.add([command], to: .posted)
     }
@@ -27,19 +31,21 @@ extension RunFolder {
         if !has(.asked) { try add([step], to: .asked) }
     }
 
-    /// Refuses a command that the script should not have. Earlier runs of a job with unrecorded errors may have got past it,
-    /// so its script must not catch the refusal.
+    /// Refuses a command that the script should not have. A job that has steps is held for a better script.
     func refuse(_ failure: CommandFailure) -> CommandFailure {
-        do { try add([failure.message], to: start == .unrecordedErrors ? .held : .misused) } catch { return error }
+        endScript(for: failure, as: start != .noSteps || has(.performed) || has(.passed) ? .held : .broken)
+    }
+
+    /// Without `set -e`, the script would go on as if the command had done its work.
+    func endScript(for failure: CommandFailure, as note: Note) -> CommandFailure {
+        defer { endScript(isInStep: Self.isInStep) }
+        do { try add([Console.printable(failure.message)], to: note) } catch { return error }
         return failure
     }
 
     /// Why the job has to be held after a run that has ended like this; nil if it needn't.
     func reasonToHold(after result: JobProcess.Result) -> String? {
-        if let reason = lines(of: .held).first { return reason }
-        guard !result.isSuccess, !hasEnding else { return nil }
-        let hasSteps = start != .noSteps || has(.performed) || has(.passed)
-        return (hasSteps ? lines(of: .misused).last : nil) ?? lines(of: .unexpected).last
+        lines(of: .held).first ?? (result.isSuccess || hasEnding ? nil : lines(of: .unexpected).last)
     }
 
     /// Tells the script to end, and the worker why.

@@ -2,6 +2,7 @@ import BoardRules
 import CommandSupport
 import FoundationEssentials
 import Glibc
+import Jobboard
 
 /// The private folder through which `jobboard work` and the `step` and `consume` commands of one run talk to each other.
 ///
@@ -24,11 +25,17 @@ struct RunFolder: Sendable {
         case passed
         /// Those of them whose commands it has run.
         case performed
+        /// The lists of children that were empty.
+        case empty
+        /// The process id of each step command.
+        case commands
+        /// Those of them that wait to end the script.
+        case ending
         /// The steps whose errors the last command has ended with.
         case unhandled
         /// The details with which the job starts again.
         case continued
-        /// The waits whose signals it then gets again, unless the run has passed them.
+        /// The waits whose signals go back to the inbox at the end, unless the run has passed them.
         case unread
         /// The script has asked for a step, a wait or a child.
         case asked
@@ -36,9 +43,7 @@ struct RunFolder: Sendable {
         case posted
         /// Why the job has to be trashed, whatever the script does next.
         case trashed
-        /// Why a command was refused that another script may get right. It holds the job if the script then fails.
-        case misused
-        /// The same for the error of a step, in a job with unrecorded errors.
+        /// The error of a step, in a job with unrecorded errors. It holds the job if the script then fails.
         case unexpected
         /// In such a job: the steps that the run has passed in the foreground, each after the id of its command's parent.
         case sequential
@@ -58,6 +63,16 @@ struct RunFolder: Sendable {
         case putOff
         /// What the script would have consumed its job with, had it still owned that.
         case lateResult
+        /// The steps that the run must pass to catch up with the earlier ones. New work removes the file.
+        case toReplay
+        /// The script's name for each wait and race that it has passed, a tab, and the step that has ended it.
+        case waits
+        /// How much the run has emitted.
+        case output
+        /// Locked by the command that is emitting.
+        case outputTurn
+        /// The cluster takes no more output from this run.
+        case muted
     }
 
     /// The steps that the job had when the run began.
@@ -81,13 +96,15 @@ struct RunFolder: Sendable {
     let isCheck: Bool
 
     static func random(for job: Job, isCheck: Bool = false) -> RunFolder {
-        let start: Start = job.hasUnrecordedErrors ? .unrecordedErrors : job.hasOwnSteps ? .steps : .noSteps
+        let replay = ScriptReplay(job, notes: nil)
+        let start: Start = replay.hasUnrecordedErrors ? .unrecordedErrors : replay.hasSteps ? .steps : .noSteps
         return RunFolder(path: "\(parent)/jobboard-run-\(JobID.random())", start: start, isCheck: isCheck)
     }
 
     /// What a command needs to get this folder as `inherited`.
     var variables: [String] {
-        ["\(Self.variable)=\(path)", "\(Self.startVariable)=\(start.rawValue)"] + (isCheck ? ["\(Self.modeVariable)=check"] : [])
+        ["\(Self.variable)=\(path)", "\(Self.startVariable)=\(start.rawValue)", "\(Self.workerVariable)=\(getpid())"]
+            + (isCheck ? ["\(Self.modeVariable)=check"] : [])
     }
 
     /// That of this process's run.
@@ -134,9 +151,26 @@ struct RunFolder: Sendable {
 
     func has(_ note: Note) -> Bool { access(path(of: note), F_OK) == 0 }
 
+    /// Atomic, but not for two commands at once.
+    func replace(_ note: Note, with bytes: [UInt8]) throws(CommandFailure) {
+        unlink(path(of: note) + ".new")
+        try append(bytes, to: note.rawValue + ".new")
+        guard rename(path(of: note) + ".new", path(of: note)) == 0 else { throw failure(errno) }
+    }
+
+    /// Waits for the note's lock, which lasts until the returned descriptor is closed.
+    func lock(_ note: Note) throws(CommandFailure) -> Int32 {
+        try add([], to: note)
+        let file = open(path(of: note), O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { throw failure(errno) }
+        while flock(file, LOCK_EX) != 0, errno == EINTR {}
+        return file
+    }
+
+    func contents(of note: Note) -> [UInt8] { FileManager.default.contents(atPath: path(of: note)).map { [UInt8]($0) } ?? [] }
+
     func lines(of note: Note) -> [String] {
-        let bytes = FileManager.default.contents(atPath: path(of: note)).map { [UInt8]($0) } ?? []
-        return bytes.split(separator: 0x0a).map { String(decoding: $0, as: UTF8.self) }
+        contents(of: note).split(separator: 0x0a).map { String(decoding: $0, as: UTF8.self) }
     }
 
     /// As bytes, since names that only look the same are different steps.
@@ -147,10 +181,10 @@ struct RunFolder: Sendable {
     /// Whether a step has told the script to end.
     var hasEnding: Bool { Self.endings.contains { !lines(of: $0).isEmpty } }
 
-    /// A script that ignores an exit code must not get past its wait.
+    /// What outlives the script, such as its EXIT trap, must not get past its wait either.
     func requireNoEnding() throws(CommandFailure) {
         guard hasEnding else { return }
-        throw CommandFailure(.suspended, code: "suspended", "an earlier step has to wait; the script should end on exit code 9")
+        throw CommandFailure(.suspended, code: "suspended", "an earlier step has to wait")
     }
 
     private func append(_ bytes: [UInt8], to name: String) throws(CommandFailure) {
@@ -158,8 +192,10 @@ struct RunFolder: Sendable {
         let file = isThere ? open("\(path)/\(name)", O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0o600) : -1
         let code = file < 0 ? errno : Console.write(bytes, to: file)
         if file >= 0 { close(file) }
-        guard code == 0 else {
-            throw .failed("can't write in \(path): \(String(cString: strerror(code))); set TMPDIR for 'jobboard work'")
-        }
+        guard code == 0 else { throw failure(code) }
+    }
+
+    private func failure(_ code: Int32) -> CommandFailure {
+        .failed("can't write in \(path): \(String(cString: strerror(code))); set TMPDIR for 'jobboard work'")
     }
 }

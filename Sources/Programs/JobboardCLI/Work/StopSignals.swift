@@ -31,7 +31,8 @@ final class StopSignals: Service {
     {
         let bell = try Bell()
         let (arrivals, arrived) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-        (self.bell, self.arrivals) = (bell, arrivals)
+        self.bell = bell
+        self.arrivals = arrivals
         source = DispatchSource.makeReadSource(fileDescriptor: bell.file)
         let start = Mutex<ContinuousClock.Instant?>(nil)
         source.setEventHandler { @Sendable in

@@ -11,6 +11,8 @@ import (
 // jobKeys is a job as HTTP spells it.
 type jobKeys map[string]json.RawMessage
 
+var reportTask = jobboard.NewTask[any, any]("report", jobboard.Key("report"))
+
 type mapping func(json.RawMessage) (jobboard.Option, error)
 
 func typed[T any](option func(T) jobboard.Option) mapping {
@@ -96,6 +98,9 @@ func (keys jobKeys) newJob() (jobboard.NewJob, error) {
 			return jobboard.NewJob{}, err
 		}
 		options = append(options, option)
+	}
+	if name == reportTask.Name() {
+		return reportTask.Job(details, options...), nil
 	}
 	// HTTP has no default limit on failures.
 	return jobboard.NewTask[any, any](name, jobboard.MaxFailures(0)).Job(details, options...), nil

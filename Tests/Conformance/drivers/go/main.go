@@ -73,7 +73,8 @@ func main() {
 	timeout, _ := strconv.Atoi(os.Getenv("DRIVER_TIMEOUT_MS"))
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	d := &driver{ctx: ctx}
-	d.client, d.problem = jobboard.NewClient(jobboard.Config{Board: os.Args[1], Timeout: ms(timeout).Duration()})
+	config := jobboard.Config{Board: os.Args[1], Timeout: ms(timeout).Duration(), Traceparent: currentSpan}
+	d.client, d.problem = jobboard.NewClient(config)
 	go func() {
 		var requests sync.WaitGroup
 		lines := bufio.NewScanner(os.Stdin)

@@ -134,7 +134,11 @@ func (d *driver) work(r *request) {
 	if !r.Quiet {
 		config.Middleware = append(config.Middleware, announce)
 	}
+	if os.Getenv("DRIVER_TRACING") != "" {
+		addTracing(&config)
+	}
 	worker := jobboard.NewWorker(d.client, config)
+	relayTask.Handle(worker, passOn)
 	handleTasks(worker)
 	handlePrograms(worker, d.client)
 	for _, name := range r.Aliases {

@@ -21,7 +21,7 @@ import (
 
 var (
 	// knownCalls says which of the optional parts the interpreter knows.
-	knownCalls = []string{"first", "continue", "version", "added"}
+	knownCalls = []string{"first", "continue", "version"}
 	gates      sync.Map
 	// tries has an *atomic.Int64 for each flaky step.
 	tries          sync.Map
@@ -33,20 +33,21 @@ var (
 
 // statement is an instruction of a generated program, or the details of one of its jobs.
 type statement struct {
-	Do, At, Name, Signal, Key                string
+	Do, At, Name, Signal, Key, Task          string
+	Topic, Request                           string
 	Hold, Keep, Once, Detach, Shuffle, Group bool
-	Added, Broken, Rethrow                   bool
+	Broken, Rethrow, Emits, Progress         bool
 	SlowHook                                 bool `json:"slow_hook"`
 	// Hook is a label in a call, and a flag for the harness in a program.
-	Hook               any
-	Flaky, Attempts    int
-	Was                *statement
-	MS                 ms
-	Timeout            *ms `json:"timeout_ms"`
-	Job                json.RawMessage
-	Jobs               []json.RawMessage
-	Body, Catch, Waits []statement
-	Branches, Sides    [][]statement
+	Hook                        any
+	Flaky, Attempts             int
+	Was                         *statement
+	MS                          ms
+	Timeout                     *ms `json:"timeout_ms"`
+	Job                         json.RawMessage
+	Jobs                        []json.RawMessage
+	Opening, Body, Catch, Waits []statement
+	Branches, Sides             [][]statement
 }
 
 func handlePrograms(worker *jobboard.Worker, client *jobboard.Client) {
@@ -57,7 +58,9 @@ func handlePrograms(worker *jobboard.Worker, client *jobboard.Client) {
 		if err := json.Unmarshal(job.Details, &program); err != nil {
 			return "", jobboard.Reject(err)
 		}
-		program.note(ctx, "began", "")
+		var progress string
+		_ = json.Unmarshal(job.LastProgress, &progress)
+		program.note(ctx, "began", progress)
 		return program.At, runBlock(ctx, program.Body)
 	}, jobboard.TimeLimit(ms(limit).Duration()))
 	jobboard.NewTask[statement, any](compensateTask.Name()).Handle(worker, compensate)
@@ -117,16 +120,14 @@ func runBlock(ctx context.Context, block []statement) error {
 }
 
 func (s statement) run(ctx context.Context) error {
-	isOldCode := os.Getenv("DRIVER_OLD_CODE") == "1"
-	if s.Added && isOldCode {
-		return nil
-	}
-	if s.Was != nil && isOldCode {
+	if s.Was != nil && os.Getenv("DRIVER_OLD_CODE") == "1" {
 		return s.Was.run(ctx)
 	}
 	switch s.Do {
 	case "post":
 		return s.post(ctx)
+	case "emit":
+		return s.emit(ctx)
 	case "parallel":
 		var branches []func(context.Context) error
 		for _, branch := range s.Branches {
@@ -138,11 +139,9 @@ func (s statement) run(ctx context.Context) error {
 		return jobboard.Parallel(ctx, branches...)
 	case "continue":
 		return programTask.ContinueWith(ctx, s.Job)
-	case "version":
-		if isOldCode {
-			s.note(ctx, "passed", "")
-			return runBlock(ctx, s.Sides[0])
-		}
+	case "block":
+		s.note(ctx, "passed", "")
+		return runBlock(ctx, s.Body)
 	case "reject":
 		if s.Once && s.hold(ctx) {
 			return nil
@@ -176,6 +175,9 @@ func (s statement) observe(ctx context.Context) error {
 	case errors.As(err, new(*jobboard.JobError)):
 		outcome = "failed"
 	case err != nil:
+		if s.Emits {
+			_ = jobboard.Emit(ctx, "unwinding", s.token(ctx))
+		}
 		return err
 	}
 	s.note(ctx, "saw", outcome)
@@ -212,6 +214,9 @@ func (s statement) perform(ctx context.Context) (string, error) {
 		if isRestored := s.Once && s.hold(ctx); s.Timeout != nil && !isRestored {
 			options = append(options, jobboard.WaitTimeout(s.Timeout.Duration()))
 		}
+		if s.Request != "" {
+			return s.request(ctx, options)
+		}
 		return jobboard.WaitFor[string](ctx, s.Name, options...)
 	case "call":
 		return jobboard.Call[string](ctx, s.Name, s.child(s.Job))
@@ -242,6 +247,9 @@ func (s statement) first(ctx context.Context) (string, error) {
 }
 
 func (s statement) child(details json.RawMessage) jobboard.NewJob {
+	if s.Task != "" {
+		return jobboard.NewTask[json.RawMessage, string](s.Task).Job(details)
+	}
 	job := programTask.Job(details)
 	if s.Key != "" {
 		job = job.With(jobboard.Key(s.Key))
@@ -278,7 +286,13 @@ func (s statement) callAll(ctx context.Context) (string, error) {
 }
 
 func (s statement) work(ctx context.Context) (string, error) {
+	if err := runBlock(ctx, s.Opening); err != nil {
+		return "", err
+	}
 	if err := s.failAsPlanned(ctx); err != nil {
+		return "", err
+	}
+	if err := runBlock(ctx, s.Body); err != nil {
 		return "", err
 	}
 	time.Sleep(s.MS.Duration())

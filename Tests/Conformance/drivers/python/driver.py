@@ -14,6 +14,7 @@ from collections.abc import Mapping
 from datetime import datetime
 
 import jobboard
+import program_run
 import programs
 from jobboard.errors import StepFailed
 
@@ -70,6 +71,8 @@ def instant(text):
 
 
 def new_job(job):
+    if job["name"] == "report":
+        return child(job)
     return jobboard.NewJob(job["name"], job.get("details"), **options(job))
 
 
@@ -84,6 +87,11 @@ def child(job):
 @app.task
 def echo(value=None):
     return value
+
+
+@app.task(key="report")
+def report(value):
+    pass
 
 
 @app.task
@@ -235,7 +243,7 @@ def perform(op, **keys):
         case "calls":
             return programs.Interpreter.calls
         case "open":
-            programs.open_gate(keys["name"], keys["value"])
+            program_run.open_gate(keys["name"], keys["value"])
         case "work":
             work(**keys)
         case _:
@@ -267,6 +275,11 @@ def read():
 
 def main():
     programs.define(app, say)
+    if os.environ.get("DRIVER_TRACING"):
+        # Not every environment has OpenTelemetry.
+        import tracing
+
+        tracing.define(app, say)
     signal.signal(signal.SIGTERM, stop)
     threading.Thread(target=read, daemon=True).start()
     while True:

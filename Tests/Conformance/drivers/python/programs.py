@@ -5,134 +5,12 @@ import contextvars
 import functools
 import os
 import time
-from collections import Counter
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 import jobboard
-from jobboard.errors import InvalidArgument, StepFailed
-
-_gates = {}
-_tries = Counter()
-
-
-class Declined(Exception):
-    pass
-
-
-class Flaky(Exception):
-    pass
-
-
-#: What a program can catch.
-FINAL = (StepFailed, TimeoutError, jobboard.JobFailed)
-
-
-def open_gate(name, is_restored):
-    _gates.pop(name).set_result(is_restored)
-
-
-def seconds(ms):
-    return None if ms is None else ms / 1000
-
-
-def rotated(items, turn):
-    return items[turn:] + items[:turn]
-
-
-class Run:
-    """What both interpreters share."""
-
-    #: Which of `first`, `continue`, `version` and `added` it knows.
-    calls = ("first", "continue", "version", "added")
-
-    def __init__(self, task, say):
-        self.task, self.say, self.run = task, say, jobboard.current()
-
-    def note(self, event, given, value=""):
-        self.say(event=event, at=given["at"], uuid=self.run.job.uuid, fence=self.run.fence, value=value)
-
-    def token(self, given):
-        return f"{given['at']}@{self.run.fence}"
-
-    def gate(self, given):
-        gate = _gates[self.token(given)] = Future()
-        self.note("held", given)
-        return gate
-
-    def child(self, details, given):
-        options = {"key": given["key"]} if "key" in given else {}
-        if "hook" in given:
-            hook = {"at": given["hook"]} | ({"hold": True} if given.get("slow_hook") else {})
-            options["on_trash"] = self.task.app.tasks["compensate"].job(**hook)
-        return self.task.using(**options).job(**details)
-
-    def post(self, given):
-        self.task.post(**given["job"])
-        self.note("effect", given)
-        return self.token(given)
-
-    def current(self, instructions):
-        is_old = os.environ.get("DRIVER_OLD_CODE") == "1"
-        return [given.get("was", given) if is_old else given for given in instructions]
-
-    def step_options(self, given):
-        return {"keep_on": Declined, "attempts": given.get("attempts")}
-
-    def children(self, given):
-        """In this run's order, and by how much that is rotated."""
-        turn = self.run.fence % len(given["jobs"]) if given.get("shuffle") else 0
-        return rotated([self.child(details, given) for details in given["jobs"]], turn), turn
-
-    def member(self, given):
-        if given["do"] == "call":
-            return jobboard.Call(self.child(given["job"], given), detach=given.get("detach", False))
-        return jobboard.Sleep(seconds(given["ms"])) if given["do"] == "sleep" else jobboard.WaitFor(given["signal"])
-
-    def after_first(self, given, index, value):
-        winner = given["waits"][index]
-        self.note("saw", winner, "slept" if winner["do"] == "sleep" else value)
-        return str(index)
-
-    def is_old(self, given):
-        """Whether it plays the code from before this instruction was added."""
-        is_old = (given["do"] == "version" or "added" in given) and os.environ.get("DRIVER_OLD_CODE") == "1"
-        if is_old and "sides" in given:
-            self.note("passed", given)
-        return is_old
-
-    def begin_step(self, given):
-        if _tries[given["at"]] < given.get("flaky", 0):
-            self.fail(given, "flaky")
-
-    def fail(self, given, word):
-        _tries[given["at"]] += 1
-        self.note("tried", given, self.token(given))
-        raise Flaky(f"{word} {self.token(given)}")
-
-    def end_step(self, given):
-        self.note("effect", given)
-        if given.get("keep"):
-            raise Declined(self.token(given))
-        return self.token(given)
-
-    def reject(self, given):
-        self.note("rejected", given)
-        raise jobboard.Reject("as planned")
-
-    def after_outcome(self, given, outcome):
-        """Returns the block that follows."""
-        self.note("saw", given, outcome)
-        return given["sides"][int(outcome)] if "sides" in given else []
-
-    def after_error(self, given, error):
-        if isinstance(error, StepFailed):
-            self.note("saw", given, f"kept:{error.details['message']}")
-        else:
-            self.note("saw", given, "timed_out" if isinstance(error, TimeoutError) else "failed")
-        if "catch" not in given:
-            raise error
-        return given["catch"]
+from jobboard.errors import InvalidArgument
+from program_run import FINAL, Run, rotated, seconds
 
 
 class Threads(Run):
@@ -140,15 +18,19 @@ class Threads(Run):
         for given in self.current(instructions):
             if given["do"] == "parallel":
                 self.parallel(given["branches"])
-            elif given["do"] == "post" and not self.is_old(given):
+            elif given["do"] == "emit":
+                if self.emit(given):
+                    self.run.progress(self.token(given))
+            elif given["do"] == "post":
                 try:
                     self.post(given)
                 except InvalidArgument:
                     self.run.step(given["name"], functools.partial(self.post, given))
             elif given["do"] == "continue":
                 self.run.continue_with(**given["job"])
-            elif self.is_old(given):
-                self.block(given.get("sides", [[]])[0])
+            elif given["do"] == "block":
+                self.note("passed", given)
+                self.block(given["body"])
             elif given["do"] != "reject":
                 self.observe(given)
             elif not (given.get("once") and self.gate(given).result()):
@@ -162,7 +44,8 @@ class Threads(Run):
     def observe(self, given):
         passed_on = None
         try:
-            following = self.after_outcome(given, self.perform(given))
+            with self.unwinding(given):
+                following = self.after_outcome(given, self.perform(given))
         except FINAL as error:
             following, passed_on = self.after_error(given, error), error if given.get("rethrow") else None
         self.block(following)
@@ -180,6 +63,11 @@ class Threads(Run):
             case "sleep":
                 run.sleep(name, seconds(given["ms"]))
                 return "slept"
+            case "wait" if "request" in given:
+                reply = self.reply(given, request := run.next_request(name, seconds(given.get("timeout_ms"))))
+                if given["request"] != "ignore":
+                    getattr(request, given["request"])(reply)
+                return request.value
             case "wait":
                 timeout = None if given.get("once") and self.gate(given).result() else given.get("timeout_ms")
                 return run.wait_for(name, seconds(timeout), signal=given["signal"])
@@ -193,9 +81,11 @@ class Threads(Run):
         raise jobboard.Reject(f"unknown instruction {given['do']}")
 
     def work(self, given):
+        self.block(given.get("opening", []))
         if given.get("broken") and not self.gate(given).result():
             self.fail(given, "broken")
         self.begin_step(given)
+        self.block(given.get("body", []))
         if "ms" in given:
             time.sleep(seconds(given["ms"]))
         if given.get("hold"):
@@ -216,15 +106,19 @@ class Coroutines(Run):
         for given in self.current(instructions):
             if given["do"] == "parallel":
                 await self.parallel(given)
-            elif given["do"] == "post" and not self.is_old(given):
+            elif given["do"] == "emit":
+                if self.emit(given):
+                    await self.run.aprogress(self.token(given))
+            elif given["do"] == "post":
                 try:
                     self.post(given)
                 except InvalidArgument:
                     await self.run.astep(given["name"], functools.partial(self.post, given))
             elif given["do"] == "continue":
                 self.run.continue_with(**given["job"])
-            elif self.is_old(given):
-                await self.block(given.get("sides", [[]])[0])
+            elif given["do"] == "block":
+                self.note("passed", given)
+                await self.block(given["body"])
             elif given["do"] != "reject":
                 await self.observe(given)
             elif not (given.get("once") and await self.hold(given)):
@@ -241,7 +135,8 @@ class Coroutines(Run):
     async def observe(self, given):
         passed_on = None
         try:
-            following = self.after_outcome(given, await self.perform(given))
+            with self.unwinding(given):
+                following = self.after_outcome(given, await self.perform(given))
         except FINAL as error:
             following, passed_on = self.after_error(given, error), error if given.get("rethrow") else None
         await self.block(following)
@@ -259,6 +154,11 @@ class Coroutines(Run):
             case "sleep":
                 await run.asleep(name, seconds(given["ms"]))
                 return "slept"
+            case "wait" if "request" in given:
+                reply = self.reply(given, request := await run.anext_request(name, seconds(given.get("timeout_ms"))))
+                if given["request"] != "ignore":
+                    await getattr(request, f"a{given['request']}")(reply)
+                return request.value
             case "wait":
                 timeout = None if given.get("once") and await self.hold(given) else given.get("timeout_ms")
                 return await run.await_for(name, seconds(timeout), signal=given["signal"])
@@ -290,9 +190,11 @@ class Coroutines(Run):
                 task.cancel()
 
     async def work(self, given):
+        await self.block(given.get("opening", []))
         if given.get("broken") and not await self.hold(given):
             self.fail(given, "broken")
         self.begin_step(given)
+        await self.block(given.get("body", []))
         if "ms" in given:
             await asyncio.sleep(seconds(given["ms"]))
         if given.get("hold"):
@@ -306,14 +208,14 @@ Interpreter = Coroutines if os.environ.get("DRIVER_STYLE") == "asyncio" else Thr
 def define(app, say):
     def begin(at):
         run = Interpreter(task, say)
-        run.note("began", {"at": at})
+        run.note("began", {"at": at}, run.run.job.last_progress or "")
         return run
 
-    def in_threads(at, body):
+    def in_threads(at, body, extra=False):
         begin(at).block(body)
         return at
 
-    async def in_coroutines(at, body):
+    async def in_coroutines(at, body, extra=False):
         await begin(at).block(body)
         return at
 

@@ -6,8 +6,9 @@ import { App, parseJson, toMilliseconds } from "jobboard";
 import { CALLS, definePrograms, openGate } from "./programs.js";
 import { type Given, newJob, say, spelledAsInHttp, Unmapped } from "./spelling.js";
 import { defineTasks } from "./tasks.js";
+import { defineTracing, traceparent } from "./tracing.js";
 
-const app = new App({ board: process.argv[2], timeout: Number(process.env.DRIVER_TIMEOUT_MS ?? 10_000) });
+const app = new App({ board: process.argv[2], timeout: Number(process.env.DRIVER_TIMEOUT_MS ?? 10_000), traceparent });
 const shutdown = new AbortController();
 const { signal } = shutdown;
 let working: Promise<void> | undefined;
@@ -87,6 +88,7 @@ async function answer({ id, op, ...keys }: Given): Promise<void> {
 
 defineTasks(app);
 definePrograms(app);
+if (process.env.DRIVER_TRACING) defineTracing(app);
 const stop = () => shutdown.abort();
 const lines = createInterface({ input: process.stdin })
   .on("line", (line) => void answer(parseJson(line)))

@@ -6,7 +6,7 @@ import { type App, JobboardError, type NewJob, Reject, type Run, type Task, Wait
 import { type Given, say } from "./spelling.js";
 
 /** The optional instructions that it knows. */
-export const CALLS = ["first", "continue", "version", "added"];
+export const CALLS = ["first", "continue", "version"];
 const IS_OLD_CODE = env.DRIVER_OLD_CODE === "1";
 /** How often this process has printed `tried` for each instruction. */
 const tries = new Map<string, number>();
@@ -48,14 +48,18 @@ class Interpreter {
 
   async block(instructions: Given[]): Promise<void> {
     for (const instruction of instructions) {
-      if (instruction.added && IS_OLD_CODE) continue;
       const given = (IS_OLD_CODE && instruction.was) || instruction;
       if (given.do === "parallel") await Promise.all(given.branches.map((branch: Given[]) => this.block(branch)));
       else if (given.do === "continue") await this.#run.continueWith(given.job);
       else if (given.do === "post") await this.#post(given);
-      else if (given.do === "version" && IS_OLD_CODE) {
+      else if (given.do === "emit") {
+        this.note("emitted", given);
+        this.#run.emit(given.topic, this.#token(given));
+        this.#run.log.info(this.#token(given));
+        if (given.progress) await this.#run.progress(this.#token(given));
+      } else if (given.do === "block") {
         this.note("passed", given);
-        await this.block(given.sides[0]);
+        await this.block(given.body);
       } else if (given.do !== "reject") await this.#observe(given);
       else if (!(given.once && (await this.hold(given)))) {
         this.note("rejected", given);
@@ -71,6 +75,7 @@ class Interpreter {
     } catch (error) {
       const seen = outcomeOf(error);
       if (seen !== undefined) this.note("saw", given, seen);
+      else if (given.emits) this.#run.emit("unwinding", this.#token(given));
       if (seen === undefined || !given.catch) throw error;
       await this.block(given.catch);
       if (given.rethrow) throw error;
@@ -92,6 +97,7 @@ class Interpreter {
         return "slept";
       case "wait": {
         const timeout = given.once && (await this.hold(given)) ? undefined : given.timeout_ms;
+        if (given.request) return await this.#request(given);
         return await run.waitFor<string>(name, { signalName: given.signal, timeout });
       }
       case "call":
@@ -108,6 +114,15 @@ class Interpreter {
       default:
         throw new Reject(`unknown instruction ${given.do}`);
     }
+  }
+
+  async #request(given: Given): Promise<string> {
+    const request = await this.#run.nextRequest<string>(given.name, { timeout: given.timeout_ms });
+    if (!request) throw new JobboardError("timeout", "no request has come");
+    const reply = `${request.value} ${request.number} ${this.#token(given)}`;
+    this.note("answering", given, reply);
+    if (given.request !== "ignore") await request[given.request as "answer" | "refuse"](reply);
+    return request.value;
   }
 
   async #first({ name, waits }: Given): Promise<number> {
@@ -134,8 +149,10 @@ class Interpreter {
   }
 
   async #work(given: Given): Promise<string> {
+    if (given.opening) await this.block(given.opening);
     if (given.broken && !(await this.hold(given))) this.#fail("broken", given);
     if (given.flaky && (tries.get(given.at) ?? 0) < given.flaky) this.#fail("flaky", given);
+    if (given.body) await this.block(given.body);
     if (given.ms) await setTimeout(given.ms);
     if (given.hold) await this.hold(given);
     this.note("effect", given);
@@ -173,7 +190,8 @@ class Interpreter {
     });
   }
 
-  #child(details: Given, { key, hook, slow_hook: hold }: Given): NewJob {
+  #child(details: Given, { task, key, hook, slow_hook: hold }: Given): NewJob {
+    if (task) return this.#app.job(task, details);
     return this.#task.job(details, { key, onTrash: hook ? this.#app.job("compensate", { at: hook, hold }) : undefined });
   }
 }
@@ -182,7 +200,7 @@ export function definePrograms(app: App): void {
   const timeout = env.DRIVER_TIMEOUT_MS ? Number(env.DRIVER_TIMEOUT_MS) : undefined;
   const task: Task<Given, string> = app.task("program", { timeout }, async (details: Given, run) => {
     const interpreter = new Interpreter(app, task, run);
-    interpreter.note("began", details);
+    interpreter.note("began", details, String(run.job.lastProgress ?? ""));
     await interpreter.block(details.body);
     return details.at;
   });

@@ -1,7 +1,7 @@
 // Between the keys of HTTP, which the suite uses, and those of the library.
 
 import { stdout } from "node:process";
-import { type App, type JobOptions, type NewJob, stringifyJson } from "jobboard";
+import { type App, type JobOptions, type NewJob, stringifyJson, type Task } from "jobboard";
 
 // biome-ignore lint/suspicious/noExplicitAny: the suite's requests have no types.
 export type Given = any;
@@ -41,13 +41,17 @@ export function say(line: object): void {
   stdout.write(`${stringifyJson(line)}\n`);
 }
 
+let report: Task | undefined;
+
 export function newJob(app: App, { name, details, ...keys }: Given): NewJob {
   const options = Object.entries<Given>(keys).map(([key, value]) => {
     if (!Object.hasOwn(OPTIONS, key)) throw new Unmapped(key);
     if (key === "on_trash") return ["onTrash", newJob(app, value)];
     return [OPTIONS[key], (key === "not_before" || key === "key_until") && /^\d/.test(value) ? new Date(value) : value];
   });
-  return app.job(name, details, Object.fromEntries(options));
+  if (name !== "report") return app.job(name, details, Object.fromEntries(options));
+  report ??= app.task("report", { key: "report" }, () => null);
+  return report.job(details, Object.fromEntries(options));
 }
 
 export function spelledAsInHttp(model: unknown): unknown {

@@ -148,15 +148,18 @@ export class Reports<W extends Work> {
     return error?.code === "unauthorized";
   }
 
-  /** If no step takes the outcome either, the task runs again. */
+  /** If no step takes the outcome either, the job is trashed, so that its task doesn't run again. */
   kept(work: W, error: JobboardError | undefined, now: number): void {
     const { refusal, isInStep, mayWait } = this.#keeping.get(work) as Keeping;
     this.#keeping.delete(work);
-    if (!error) this.#fail(work, refusal, true);
+    if (!error) this.#fail(work, refusal);
     else if (isTransient(error)) this.#retryAfterOutage(work, refusal, now);
     else if (isLoss(error) || hasCode(error, "not_found")) this.#gone(work);
-    else if (isInStep && !mayWait) this.#fail(work, refusal, false);
-    else this.#wait(work, refusal, now, isInStep);
+    else if (!isInStep || mayWait) this.#wait(work, refusal, now, isInStep);
+    else {
+      this.#waiting.delete(work);
+      this.report(work, instead(work.ending as Consume, refusal));
+    }
   }
 
   lost(work: W): void {
@@ -170,7 +173,7 @@ export class Reports<W extends Work> {
     if (isPostponedBy(ending, error)) this.#actions.warnOfRoom(message, now);
     else if (!(isWaiting && isPassing) && !isCompensating(error)) this.#actions.log("warn", message);
     if (!isPassing) this.send(work, instead(ending, error, this.#actions.jitter()));
-    else if (work.isReplayed) this.#fail(work, error, true);
+    else if (work.isReplayed) this.#fail(work, error);
     else if (isWaiting || work.isLast || !canKeep(ending)) this.#wait(work, error, now);
     else this.#keep(work, error, false);
   }
@@ -180,14 +183,13 @@ export class Reports<W extends Work> {
     this.#actions.add({ kind: "keep", work, ending: work.ending as Consume, isInStep });
   }
 
-  /** If the outcome is stored, the next attempt only reports it again. */
-  #fail(work: W, refusal: JobboardError, isStored: boolean): void {
-    const fate = isStored ? ", which is kept for the next attempt" : "";
+  /** The outcome is stored, so the next attempt only reports it again. */
+  #fail(work: W, refusal: JobboardError): void {
     const age = work.outcomeAge;
     // A large outcome that has left the worker for its group's sake waits on the board instead, and about as long.
     const hasTime = age === undefined ? !work.isReplayed : age < longestWaitOf(work);
-    const waits = isStored && work.job.group && !canKeep(work.ending as Consume) && hasTime;
-    const failure = `the cluster refused the outcome${fate}: ${refusal.message}`;
+    const waits = work.job.group && !canKeep(work.ending as Consume) && hasTime;
+    const failure = `the cluster refused the outcome, which is kept for the next attempt: ${refusal.message}`;
     this.#waiting.delete(work);
     if (work.isLast) this.report(work, abandon({ failure: `the task has run, but ${failure}` }));
     else this.send(work, abandon(waits ? { delay_ms: Math.min(Math.max(age ?? 0, FIRST_PAUSE), MAX_PAUSE) } : { failure }));

@@ -1,13 +1,10 @@
 // The failed attempts of a run's steps. Each is recorded as a sleep, so the cluster counts them and keeps the backoff.
 
 import { members } from "../../values/json.js";
-import { cut } from "../../values/text.js";
 import type { Journal } from "./journal.js";
 import type { Plan } from "./planner.js";
 import type { StoredError } from "./step-errors.js";
-import { type NewStep, newStep } from "./steps.js";
-
-const NAME_BYTES = 200;
+import { type NewStep, newStep, stem } from "./steps.js";
 
 export interface Failure {
   readonly error: StoredError;
@@ -43,7 +40,7 @@ export class Attempts {
 
   /** Notes a failure that isn't the step's last. False if the job has no room for it. */
   fail(step: string, { error, duration, delay }: Failure, now: number): boolean {
-    const prefix = `$attempt:${cut(step, NAME_BYTES)}:`;
+    const prefix = `$attempt:${stem(step)}:`;
     let number = 1;
     while (this.#journal.steps.has(prefix + number) || this.#made.has(prefix + number)) number++;
     const name = prefix + number;

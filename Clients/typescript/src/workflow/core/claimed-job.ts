@@ -1,6 +1,6 @@
 import type { WireJob } from "../../net/wire.js";
 import { storedNames } from "./checkpoint.js";
-import { isInternal } from "./steps.js";
+import { isInternal, MARK } from "./steps.js";
 
 /** A job that this worker's code doesn't know is offered again after this long. */
 export const UNKNOWN_DELAY = 10_000;
@@ -17,7 +17,7 @@ export interface ClaimedJob extends WireJob {
 export type ReplayedJob = Pick<WireJob, "uuid" | "board" | "checkpoint" | "steps" | "signals" | "strict">;
 
 /** The internal step that keeps `lacksErrors` true. */
-export const ERRORS_MARK = "$retry#unrecorded-errors";
+export const ERRORS_MARK = `${MARK}unrecorded-errors`;
 
 type Recorded = Pick<WireJob, "checkpoint" | "steps" | "strict">;
 

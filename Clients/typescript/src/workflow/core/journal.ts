@@ -6,13 +6,16 @@ import { byteLength, shown } from "../../values/text.js";
 import { storedStep } from "./checkpoint.js";
 import { lacksErrors, type ReplayedJob } from "./claimed-job.js";
 import { EstimatedOrder } from "./estimated-order.js";
+import { Marks } from "./marks.js";
 import { Mismatch, otherKind, Progress } from "./mismatches.js";
-import { MAX_AT_ONCE, type NewStep, type RecordedStep } from "./steps.js";
+import { isMark, MAX_AT_ONCE, type NewStep, type RecordedStep } from "./steps.js";
 
 /** A job's room for steps and signals, and what each takes besides its names and value. */
 const MAX_STEPS = 10_000;
 const MAX_BYTES = 3 << 20;
 const OVERHEAD = 96;
+/** Errors have stacks while the steps take less than this. */
+const STACK_ROOM = 1 << 20;
 
 function sizeOf({ name, value, signal, child }: Partial<RecordedStep> & { name: string }): number {
   let text = "";
@@ -40,17 +43,17 @@ export class Journal {
   readonly isOrdered: boolean = true;
   readonly estimates: EstimatedOrder;
   readonly progress: Progress;
+  readonly marks: Marks;
   /** Earlier runs may have left errors unrecorded. */
   readonly lacksErrors: boolean;
   /** The steps whose errors the handler has got, and that aren't marked as handled. */
   readonly raised = new Set<string>();
   /** The journal has every step that was settled up to this order. */
   lastOrder = 0;
-  /** Whether a step has begun that the job didn't have. */
-  hasNewWork = false;
   /** The least offset that each step can have in the job's list. */
   readonly #offsets = new Map<string, number>();
-  /** The names that this run has asked for. */
+  /** The names that this run has asked for, and those of them that it can't use again. */
+  readonly asked = new Set<string>();
   readonly used = new Set<string>();
   /** What the steps and signals take, with those that have only begun. The bytes are counted when the first one begins. */
   #count: number;
@@ -59,11 +62,14 @@ export class Journal {
   #openWaits: string[] | undefined;
   /** A wait was left to take its signal on the cluster, so `inbox` may have signals that are gone. */
   #isInboxStale = false;
+  /** The room that is kept for the mark of emitted values, which the cluster adds to the next record. */
+  #emittedMark = 0;
 
   constructor(job: Recorded) {
     this.#job = job;
     this.lacksErrors = lacksErrors(job);
-    this.progress = new Progress(job.steps ?? []);
+    this.progress = new Progress(job.steps ?? [], this.#offsets);
+    this.marks = new Marks(job.steps ?? [], (name) => this.claimed(name) && this.offset(name));
     for (const step of job.steps ?? []) {
       this.#offsets.set(step.name, this.#offsets.size);
       if (step.state === "reopened") continue;
@@ -105,6 +111,12 @@ export class Journal {
     return ["done", "pending"].flatMap((state) => waits.filter((step) => step.state === state));
   }
 
+  /** The same for a consume, where they may start a successor. A wait that only earlier code had has done its work. */
+  get unreadAtEnd(): RecordedStep[] {
+    const isPassed = (name: string) => !this.isUsed(name) && this.progress.hasPassed(name) && !this.marks.binds("skipped", name);
+    return this.unread.filter(({ name, state }) => state === "pending" || !isPassed(name));
+  }
+
   /** Whether a wait followed the unrecorded failure of a step that this run has asked for. It has that name's digest. */
   followedFailure(name: string): boolean {
     const digest = this.claimed(name)?.digest;
@@ -119,8 +131,13 @@ export class Journal {
 
   /** Takes the steps that this run has recorded. */
   add(steps: readonly NewStep[]): void {
-    for (const name of steps[0]?.handled?.slice(0, MAX_AT_ONCE) ?? []) this.raised.delete(name);
-    for (const { name, known } of steps) {
+    for (const name of steps.find((step) => !isMark(step))?.handled?.slice(0, MAX_AT_ONCE) ?? []) this.raised.delete(name);
+    for (const step of steps) {
+      const { name, known, text } = step;
+      if (isMark(step)) {
+        this.#bytes = this.#size + OVERHEAD + byteLength(text);
+        this.#count++;
+      }
       this.steps.set(name, known);
       if (!this.#offsets.has(name)) this.#offsets.set(name, this.#offsets.size);
       if (known.state === "pending") this.pending.add(name);
@@ -168,6 +185,7 @@ export class Journal {
     const member = !step && !reopened ? this.unasked(`${name}[0]`) : undefined;
     if (member?.race || member?.kind === "child") throw new Mismatch(otherKind(name, member.race ? "race" : "children", kind));
     this.used.add(name);
+    this.asked.add(name);
     return step;
   }
 
@@ -199,7 +217,7 @@ export class Journal {
   /** Keeps room for a step without its value, so that it can at least be marked as unstored. `subject`: its signal or board. */
   reserve(name: string, subject = ""): void {
     const size = sizeOf({ name, signal: subject });
-    const bytes = this.#bytes ?? [...this.steps.values(), ...this.inbox].reduce((sum: number, each) => sum + sizeOf(each), 0);
+    const bytes = this.#size;
     if (this.#count >= MAX_STEPS || bytes + size > MAX_BYTES) {
       const limit = `a job has room for ${MAX_STEPS} steps and signals, and ${MAX_BYTES >> 20} MiB`;
       throw final(
@@ -209,9 +227,43 @@ export class Journal {
         ),
       );
     }
-    this.hasNewWork = true;
     this.#count++;
     this.#bytes = bytes + size;
+  }
+
+  /** Those of these marks that the job lacks, and has room for beside the reserved steps. */
+  fitting(marks: readonly NewStep[]): NewStep[] {
+    const chosen = new Map<string, NewStep>();
+    let bytes = 0;
+    for (const mark of marks) {
+      const size = OVERHEAD + byteLength(mark.text);
+      if (this.steps.has(mark.name) || this.#count + chosen.size >= MAX_STEPS || this.#size + bytes + size > MAX_BYTES) continue;
+      chosen.set(mark.name, mark);
+      bytes += size;
+    }
+    return [...chosen.values()];
+  }
+
+  /** The run has emitted a value outside steps. */
+  reserveEmittedMark(bytes: number): void {
+    if (this.#emittedMark === 0) this.#count++;
+    this.#bytes = this.#size + OVERHEAD + bytes - this.#emittedMark;
+    this.#emittedMark = OVERHEAD + bytes;
+  }
+
+  /** A record is about to be sent. Later values may need another mark. */
+  beginRecord(): void {
+    this.#emittedMark = 0;
+  }
+
+  /** Stacks must never fill a job. */
+  get keepsStacks(): boolean {
+    return this.#size < STACK_ROOM;
+  }
+
+  get #size(): number {
+    this.#bytes ??= [...this.steps.values(), ...this.inbox].reduce((sum: number, each) => sum + sizeOf(each), 0);
+    return this.#bytes;
   }
 
   /** A reserved step's value has been recorded. */

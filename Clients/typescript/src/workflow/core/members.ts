@@ -2,13 +2,13 @@
 
 import type { WireStep } from "../../net/wire.js";
 import type { Wanted } from "./repeats.js";
-import type { RecordedStep } from "./steps.js";
 
 /** When a sleep ends or a wait times out. */
 export type End = { ms?: number; until?: string };
 
 export interface Child {
   readonly digest: () => string;
+  readonly fingerprint: () => string;
   readonly detach: boolean | undefined;
   readonly board: () => string;
   /** The job as JSON. */
@@ -46,12 +46,5 @@ export function timed(kind: string, makeEnd: () => End, signal?: string): Member
 
 export function called(child: Child): Member {
   const digest = once(child.digest);
-  return { kind: "child", child, digest, isLike: (step) => step.digest === digest() };
-}
-
-/** Where a recorded child is among a race's members, which may have moved. Equal children keep their places. */
-export function positionOfChild({ kind, digest }: RecordedStep, place: number, all: readonly Member[]): number | undefined {
-  const isIt = (member: Member | undefined) => kind === "child" && member?.kind === kind && member.digest?.() === digest;
-  const index = isIt(all[place]) ? place : all.findIndex(isIt);
-  return index < 0 ? undefined : index;
+  return { kind: "child", child: { ...child, digest }, isLike: (step) => step.digest === digest() };
 }

@@ -43,9 +43,11 @@ export class Progress {
   #latest: WireStep | undefined;
   /** The same among the waits for signals and the races. */
   #latestWait: WireStep | undefined;
+  readonly #offsets: ReadonlyMap<string, number>;
 
-  constructor(steps: readonly WireStep[]) {
+  constructor(steps: readonly WireStep[], offsets: ReadonlyMap<string, number>) {
     this.#steps = steps;
+    this.#offsets = offsets;
   }
 
   /** Whether a step was recorded after this one was settled. With `isAsked`, only one that is no other branch's. */
@@ -61,11 +63,17 @@ export class Progress {
     return this.#follows(this.#latestWait, name);
   }
 
+  /** The winner of a race that the job has passed. */
+  passedWinner(recorded: readonly RecordedStep[]): RecordedStep | undefined {
+    const winner = recorded.find(({ state }) => state !== "withdrawn");
+    return winner && winner.state !== "reopened" && this.hasPassed(winner.name) ? winner : undefined;
+  }
+
   /** For a race that the job has passed, the position that its winner has among other members. */
   keptWinner(recorded: readonly RecordedStep[], wanted: readonly Shape[]): number | undefined {
-    const position = recorded.findIndex(({ state }) => state !== "withdrawn");
-    const winner = recorded[position];
-    if (!winner || winner.state === "reopened" || !this.hasPassed(winner.name)) return undefined;
+    const winner = this.passedWinner(recorded);
+    if (!winner) return undefined;
+    const position = recorded.indexOf(winner);
     const index = isAlike(winner, wanted[position]) ? position : wanted.findIndex((member) => isAlike(winner, member));
     return index < 0 ? undefined : index;
   }
@@ -83,10 +91,10 @@ export class Progress {
   }
 
   #follows(later: WireStep | undefined, name: string): boolean {
-    const step = this.#steps.find((each) => each.name === name);
+    const step = this.#steps[this.#offsets.get(name) ?? Infinity];
     if (!step?.ended_on || !later || later === step || (step.race && step.race === later.race)) return false;
     const gap = Date.parse(later.started_on) - Date.parse(step.ended_on);
-    return gap > 0 || (gap === 0 && this.#steps.indexOf(later) > this.#steps.indexOf(step));
+    return gap > 0 || (gap === 0 && (this.#offsets.get(later.name) as number) > (this.#offsets.get(name) as number));
   }
 
   #last(steps: readonly WireStep[]): WireStep | undefined {

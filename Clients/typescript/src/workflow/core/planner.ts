@@ -3,10 +3,11 @@
 import type { WireStep } from "../../net/wire.js";
 import { members } from "../../values/json.js";
 import { shown } from "../../values/text.js";
-import { positions } from "./children.js";
 import type { ReplayedJob } from "./claimed-job.js";
+import type { Decisions } from "./decisions.js";
 import type { Journal } from "./journal.js";
-import { type Child, type End, type Member, positionOfChild } from "./members.js";
+import { Matcher, otherChild } from "./matching.js";
+import type { Child, End, Member } from "./members.js";
 import { haveSameMembers, Mismatch, otherKind, otherMembers } from "./mismatches.js";
 import { type Choice, Repeats } from "./repeats.js";
 import { checkedStepName } from "./step-errors.js";
@@ -20,10 +21,10 @@ export interface Plan {
   readonly names: string[];
   /** The plan's steps that the cluster lacks. */
   missing: NewStep[];
-  /** For a race that the job has passed with other members: the position that its winner has now. */
-  winner?: number | undefined;
-  /** For a race: the members that it has in this code. */
-  members?: readonly Member[];
+  /** The fingerprints of the children among those. */
+  mark?: NewStep | undefined;
+  /** For a recorded race: the index that each of its steps has among the members of this code. */
+  indexes?: readonly number[];
   /** For a `callAll` with more children than are recorded: how they differ, should that turn out to be a mismatch. */
   growth?: string | undefined;
   /** If it has steps that the job has never had: how far its branch had come. */
@@ -46,7 +47,7 @@ export interface Facts {
 }
 
 export interface Warning {
-  readonly subject: "other_child" | "older_code";
+  readonly subject: "other_child";
   readonly message: string;
 }
 
@@ -64,16 +65,19 @@ function skippedAmong(all: readonly Member[], { now, skipped }: Facts): Member |
 
 export class Planner {
   readonly #journal: Journal;
-  readonly #warnings: Warning[];
+  /** The warnings that `Workflow` has yet to log and remove. */
+  readonly warnings: Warning[] = [];
   readonly #unasked: UnaskedSteps;
+  readonly #decisions: Decisions;
+  readonly #matcher: Matcher;
   readonly #repeats: Repeats;
   #hasWarned = false;
   #races = 0;
 
-  /** It adds to `warnings`. */
-  constructor(job: ReplayedJob, journal: Journal, turns: TurnQueue, unasked: UnaskedSteps, warnings: Warning[]) {
+  constructor(job: ReplayedJob, journal: Journal, turns: TurnQueue, unasked: UnaskedSteps, decisions: Decisions) {
     this.#journal = journal;
-    this.#warnings = warnings;
+    this.#decisions = decisions;
+    this.#matcher = new Matcher(journal.marks);
     this.#unasked = unasked;
     this.#repeats = new Repeats(job.steps ?? [], journal, turns);
   }
@@ -89,18 +93,15 @@ export class Planner {
   }
 
   /** `group`: the name of a `callAll`. */
-  call(nameAt: NameAt, children: readonly Member[], facts: Facts, group?: string): Plan {
+  call(nameAt: NameAt, all: readonly Member[], facts: Facts, group?: string): Plan {
     const stepAt = (position: number) => this.#journal.claimed(nameAt(position) ?? "");
-    const recorded: (string | undefined)[] = [];
-    while (recorded.length < children.length || stepAt(recorded.length))
-      recorded.push(stepAt(recorded.length)?.digest ?? undefined);
-    const digests = recorded.some(Boolean) ? children.map((child) => child.digest?.() as string) : [];
-    const growth = group ? this.#checkGroup(group, recorded, children.length, digests) : undefined;
-    const areUnmoved = digests.every((digest, index) => digest === recorded[index]);
-    const chosen = areUnmoved ? [...children.keys()] : positions(digests, recorded);
-    const stranger = chosen.find((at, index) => recorded[at] !== undefined && recorded[at] !== digests[index]);
-    if (stranger !== undefined) this.#warnOfStranger(nameAt(stranger) as string);
-    return { ...this.#plan("children", chosen.map(nameAt) as string[], children, facts), growth };
+    const recorded: (RecordedStep | undefined)[] = [];
+    while (recorded.length < all.length || stepAt(recorded.length)) recorded.push(stepAt(recorded.length));
+    const children = all.map(({ child }) => child as Child);
+    const positions = this.#matcher.positions(children, recorded);
+    const growth = group ? this.#checkGroup(group, recorded, children, positions) : undefined;
+    this.#checkChildren(recorded, children, positions);
+    return { ...this.#plan("children", (positions as number[]).map(nameAt) as string[], all, facts), growth };
   }
 
   first(given: string, all: readonly Member[], facts: Facts): Plan {
@@ -109,18 +110,53 @@ export class Planner {
     const recorded: RecordedStep[] = [];
     for (let step = stepAt(0); step; step = stepAt(recorded.length)) recorded.push(step);
     this.#checkKind(name, "race");
-    const isChanged = recorded.length > 0 && !haveSameMembers(recorded, all);
-    const winner = isChanged ? this.#journal.progress.keptWinner(recorded, all) : undefined;
-    if (isChanged && winner === undefined) throw new Mismatch(otherMembers(name, recorded, all));
+    const indexes = recorded.length > 0 ? this.#indexesIn(name, recorded, all) : [...all.keys()];
     // The recorded members decide, even if the code has gained or lost some since.
-    const known = recorded.map((step, index): Member => {
-      const member = winner === undefined || all[index]?.kind === step.kind ? all[index] : undefined;
-      if (member?.digest && step.digest && positionOfChild(step, index, all) === undefined) this.#warnOfStranger(step.name);
-      return member ?? { kind: step.kind, isLike: () => true };
+    const chosen = indexes.map((index, place): Member => {
+      const kind = (recorded[place] ?? (all[index] as Member)).kind;
+      return all[index]?.kind === kind ? all[index] : { kind, isLike: () => true };
     });
-    const chosen = known.length > 0 ? known : all;
-    const names = Array.from(chosen.keys(), (index) => `${name}[${index}]`);
-    return { ...this.#plan("race", names, chosen, facts), winner, members: all };
+    const names = Array.from(chosen.keys(), (place) => `${name}[${place}]`);
+    return { ...this.#plan("race", names, chosen, facts), indexes };
+  }
+
+  /** The member that each step of a race belongs to. Once the job has passed the race, only the winner needs one. */
+  #indexesIn(name: string, recorded: readonly RecordedStep[], all: readonly Member[]): number[] {
+    const { progress } = this.#journal;
+    const indexes = [...recorded.keys()];
+    const places = [...all.keys()].filter((index) => all[index]?.child);
+    const children = places.map((index) => all[index]?.child as Child);
+    const winner = progress.passedWinner(recorded);
+    const kept = progress.keptWinner(recorded, all);
+    if (kept === undefined && !haveSameMembers(recorded, all)) throw new Mismatch(otherMembers(name, recorded, all));
+    if (!winner) {
+      const steps = places.map((place) => recorded[place]);
+      const positions = this.#matcher.positions(children, steps);
+      this.#checkChildren(steps, children, positions);
+      for (const [index, position] of positions.entries())
+        indexes[places[position as number] as number] = places[index] as number;
+    } else
+      indexes[recorded.indexOf(winner)] =
+        winner.kind === "child" ? this.#memberOf(winner, kept as number, all) : (kept as number);
+    return indexes;
+  }
+
+  /** The index of the child that has won a race. Of equal children, that is the `preferred` one. */
+  #memberOf(winner: RecordedStep, preferred: number, all: readonly Member[]): number {
+    const find = (test: (child: Child) => boolean) =>
+      [preferred, ...all.keys()].find((index) => all[index]?.child && test(all[index].child));
+    const index = find((child) => child.digest() === winner.digest) ?? find((child) => this.#matcher.fits(child, winner));
+    if (index === undefined) throw new Mismatch(otherChild(winner.name));
+    this.#warnOfStranger(winner, all[index]?.child as Child);
+    return index;
+  }
+
+  /** Each recorded step must have got a child. */
+  #checkChildren(recorded: readonly (RecordedStep | undefined)[], children: Child[], positions: (number | undefined)[]): void {
+    const taken = new Set(positions);
+    const left = recorded.find((step, position) => step && !taken.has(position));
+    if (left) throw new Mismatch(otherChild(left.name));
+    for (const [index, child] of children.entries()) this.#warnOfStranger(recorded[positions[index] as number], child);
   }
 
   #checkKind(name: string, kind: "race" | "children"): void {
@@ -131,15 +167,24 @@ export class Planner {
 
   /**
    * Fewer children may be recorded because a quota, the size of a request or a restore has left out the rest. So if all of those
-   * are still among the children, this only returns the difference. `recorded` has the digest at each position.
+   * are still among the children, this only returns the difference.
    */
-  #checkGroup(name: string, recorded: (string | undefined)[], count: number, digests: string[]): string | undefined {
+  #checkGroup(
+    name: string,
+    recorded: (RecordedStep | undefined)[],
+    children: Child[],
+    positions: (number | undefined)[],
+  ): string | undefined {
+    const count = children.length;
+    const had = recorded.filter(Boolean).length;
     this.#checkKind(name, "children");
-    const had = recorded.filter((_, index) => this.#journal.claimed(`${name}[${index}]`)).length;
+    this.#decisions.noteList(name, count);
     if (had === 0 || (had === count && recorded.length === count)) return undefined;
     const problem = `the step ${shown(name)} was recorded with ${had} children, but now has ${count}`;
-    const wanted = new Set(digests);
-    if (recorded.length > count || recorded.some((digest) => digest && !wanted.has(digest))) throw new Mismatch(problem);
+    const [wanted, taken] = [new Set(children.map((child) => child.digest())), new Set(positions)];
+    const isGone = (step: RecordedStep | undefined, position: number) =>
+      step?.digest && !wanted.has(step.digest) && !(this.#matcher.isChecked(step) && taken.has(position));
+    if (recorded.length > count || recorded.some(isGone)) throw new Mismatch(problem);
     return problem;
   }
 
@@ -160,10 +205,15 @@ export class Planner {
     return hasOtherBranches || (own !== undefined && endsAfter(own, twin) && endsAfter(twin, own));
   }
 
-  #warnOfStranger(name: string): void {
-    const text = `has a child that matches no recorded child, and gives it the outcome of the step ${shown(name)}`;
-    const message = `${text}; compute a child's details from the job's details and its steps alone`;
-    if (!this.#hasWarned) this.#warnings.push({ subject: "other_child", message });
+  /** Without a fingerprint, another child can't be told from one with a new argument. */
+  #warnOfStranger(step: RecordedStep | undefined, child: Child): void {
+    if (this.#hasWarned || !step?.digest || step.digest === child.digest()) return;
+    if (this.#matcher.isChecked(step) || this.#journal.marks.isAccepted(step.name)) return;
+    const text = `has a child that matches no recorded child, and gives it the outcome of the step ${shown(step.name)}`;
+    this.warnings.push({
+      subject: "other_child",
+      message: `${text}; compute a child's details from the job's details and its steps alone`,
+    });
     this.#hasWarned = true;
   }
 
@@ -178,11 +228,17 @@ export class Planner {
     for (const [index, member] of all.entries()) {
       if (!isNew[index]) continue;
       const name = names[index] as string;
-      const step = member.child ? this.#child(name, member, member.child) : this.#timed(name, member, member === skipped, facts);
+      const step = member.child ? this.#child(name, member.child) : this.#timed(name, member, member === skipped, facts);
       step.known.race = race;
       step.handled = handled;
       plan.missing.push(step);
     }
+    const children = all.flatMap(({ child }) => child ?? []);
+    if (children.length > 0)
+      plan.mark = this.#matcher.mark(
+        all.flatMap(({ child }, index) => (isNew[index] && child) || []),
+        children.length,
+      );
     if (plan.missing.some(({ name }) => !this.#journal.claimed(name))) plan.position = this.#unasked.position;
     this.#takeFromInbox(plan);
     return plan;
@@ -197,20 +253,21 @@ export class Planner {
     return step;
   }
 
-  #child(name: string, { digest }: Member, child: Child): NewStep {
+  #child(name: string, child: Child): NewStep {
     const board = child.board();
-    const fields = members({ detach: child.detach ? true : undefined, digest: digest?.() });
+    const fields = members({ detach: child.detach ? true : undefined, digest: child.digest() });
+    const text = child.text();
     this.#journal.reserve(name, board);
-    return { ...newStep(name, "child", `,"job":${child.text()}${fields}`), board };
+    return { ...newStep(name, "child", `,"job":${text}${fields}`), board };
   }
 
   /** Only this run can take a signal that came with the claim, so the outcome is known without a suspension. */
-  #takeFromInbox({ missing: steps, position = Infinity }: Plan): void {
+  #takeFromInbox({ missing: steps, position }: Plan): void {
     const names = steps.flatMap(({ known }) => known.signal ?? []);
-    const signal = this.#journal.takeSignal(names, this.#unasked.existAfter(position));
+    const signal = this.#journal.takeSignal(names, position !== undefined && this.#unasked.holdUp(position));
     if (!signal) return;
     const winner = steps.find(({ known }) => known.signal === signal.name) as NewStep;
     for (const { known } of steps) known.state = "withdrawn";
-    Object.assign(winner.known, { state: "done", value: signal.value });
+    Object.assign(winner.known, { state: "done", value: signal.value, request: signal.request });
   }
 }

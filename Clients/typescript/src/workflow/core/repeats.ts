@@ -11,7 +11,6 @@ export interface Wanted {
   readonly signal?: string;
   /** Whether the step has its duration, time or digest. */
   isLike(step: WireStep): boolean;
-  readonly digest?: () => string;
 }
 
 /** The steps of one recorded wait or race. */

@@ -4,30 +4,25 @@
 // It has no clock, timer or I/O; `Workflow` performs what it answers. It refuses a request by throwing the handler's error.
 // Tests/Conformance/transcripts/replay has its decisions by example.
 
-import { final, hasCode, invalid, JobboardError } from "../../values/error.js";
+import { hasCode, JobboardError } from "../../values/error.js";
 import { encode, members, parseJson } from "../../values/json.js";
 import { shown } from "../../values/text.js";
 import { Attempts } from "./attempts.js";
+import { CatchingUp } from "./catching-up.js";
 import { storedStep } from "./checkpoint.js";
 import { hasSteps, type ReplayedJob } from "./claimed-job.js";
+import { Decisions } from "./decisions.js";
+import { EmittedCounts } from "./emitted.js";
 import { Journal } from "./journal.js";
-import { positionOfChild } from "./members.js";
-import { type Plan, Planner, type Warning } from "./planner.js";
+import { newMark } from "./marks.js";
+import { type Plan, Planner } from "./planner.js";
 import { Postponement } from "./postponement.js";
 import { checkedStepName, childFailed, resultOf, timedOut } from "./step-errors.js";
-import {
-  batches,
-  type Continue,
-  isInternal,
-  MAX_AT_ONCE,
-  type NewStep,
-  newStep,
-  type RecordedStep,
-  type Suspend,
-} from "./steps.js";
+import { type Continue, isInternal, MAX_AT_ONCE, type NewStep, newStep, type RecordedStep, type Suspend } from "./steps.js";
+import { suspension } from "./suspension.js";
 import { type Turn, TurnQueue } from "./turn-queue.js";
 import { UnaskedSteps } from "./unrecorded-errors.js";
-import { hasPassed, skippedVersion, VERSION_STEP } from "./versions.js";
+import { hasPassed, VERSION_STEP } from "./versions.js";
 
 /** A replay without a turn gets its outcome at once. A deferred step may run once `takeReleased` returns it. */
 export type StepAnswer = { kind: "run" | "postpone" | "defer" } | { kind: "replay"; step: RecordedStep; turn: Turn | undefined };
@@ -40,38 +35,48 @@ export class Replay {
   /** Finds or makes the steps of a wait. `advance` then says what happens to its plan. */
   readonly planner: Planner;
   readonly attempts: Attempts;
+  readonly catchingUp: CatchingUp;
   readonly turns = new TurnQueue();
   readonly postponement = new Postponement();
-  /** The warnings that `Workflow` has yet to log and remove. */
-  readonly warnings: Warning[] = [];
   /** The details with which the job is to start again, as JSON. */
   next: string | undefined;
   /** The first step whose error the handler has got in this run. */
   failedStep: string | undefined;
   /** Why the run must hold its job. No new step starts then. */
   hold: string | undefined;
-  /** A step was left to the next run, since the worker is stopping. */
+  /** A step was left to the next run, since the worker is stopping or another step doesn't. */
   isCutShort = false;
   readonly #job: ReplayedJob;
   /** The waits that aren't over. */
   readonly #waiting = new Set<Plan>();
-  #hasCheckedVersions = false;
+  readonly #decisions: Decisions;
   readonly #unasked: UnaskedSteps;
   /** The new steps that wait for other branches to ask for later ones, and how far their own had come. */
   readonly #deferred = new Map<string, number>();
+  #emitted: EmittedCounts | undefined;
 
   constructor(job: ReplayedJob) {
     this.#job = job;
     this.journal = new Journal(job);
     this.attempts = new Attempts(this.journal);
-    this.#unasked = new UnaskedSteps(job, this.journal, this.turns);
-    this.planner = new Planner(job, this.journal, this.turns, this.#unasked, this.warnings);
+    this.catchingUp = new CatchingUp(job.steps ?? []);
+    this.#decisions = new Decisions(job.steps ?? [], this.journal);
+    this.#unasked = new UnaskedSteps(job, this.journal, this.turns, this.#decisions);
+    this.planner = new Planner(job, this.journal, this.turns, this.#unasked, this.#decisions);
   }
 
   /** Whether the job has steps of its own, from this run or an earlier one. */
   get hasSteps(): boolean {
     const isOwn = ({ name, attempt_of: owner }: RecordedStep) => owner || !isInternal(name);
     return hasSteps(this.#job) || [...this.journal.steps.values()].some(isOwn) || this.attempts.missing.length > 0;
+  }
+
+  /** Counts a value outside steps. It gives its number on its topic, or undefined if an earlier run has emitted it. */
+  emit(topic: string): number | undefined {
+    this.#emitted ??= new EmittedCounts(this.#job.steps);
+    const count = this.#emitted.next(topic);
+    if (count !== undefined) this.journal.reserveEmittedMark(this.#emitted.markBytes);
+    return count;
   }
 
   // Steps with a function
@@ -85,23 +90,38 @@ export class Replay {
       return { kind: "replay", step, turn: this.#unasked.turnOf([name], order, true) };
     }
     this.journal.reserve(name);
+    this.catchingUp.reached([name]);
     const { position } = this.#unasked;
-    const hasBegun = isInner || this.journal.claimed(name) || this.attempts.count(name) > 0;
-    if (hasBegun || !this.#unasked.existAfter(position))
+    if (isInner || !this.#isNew(name) || !this.#unasked.holdUp(position))
       return { kind: this.postponement.takes(name, isLate && !isInner) ? "postpone" : "run" };
     this.#deferred.set(name, position);
     return { kind: "defer" };
   }
 
+  #isNew(name: string): boolean {
+    return !this.journal.claimed(name) && this.attempts.count(name) === 0;
+  }
+
+  /** The marks to record before a step's function is called. */
+  marksBefore(name: string, isInner: boolean): NewStep[] {
+    return [...this.journal.fitting(this.#isNew(name) ? this.#decisions.due : []), ...(isInner ? this.innerMark(name) : [])];
+  }
+
+  /** The mark of a step or version inside another step. Only versions need it, but a restore may reopen an error for one. */
+  innerMark(name: string, hasFailed = false): NewStep[] {
+    return hasFailed || this.#decisions.hasVersion ? this.journal.fitting([newMark("inner", name)]) : [];
+  }
+
   /** The deferred steps that may now run. */
   takeReleased(): string[] {
-    const names = [...this.#deferred].flatMap(([name, position]) => (this.#unasked.existAfter(position) ? [] : [name]));
+    const names = [...this.#deferred].flatMap(([name, position]) => (this.#unasked.holdUp(position) ? [] : [name]));
     for (const name of names) this.#deferred.delete(name);
     return names;
   }
 
   /** The result of a recorded step whose turn has come. It throws a recorded error. */
   replayed(step: RecordedStep): unknown {
+    this.catchingUp.given([step.name]);
     if (step.state === "failed") this.#raise(step.name);
     return resultOf(step, this.#job);
   }
@@ -118,9 +138,15 @@ export class Replay {
   }
 
   /** The record of a step's result or last error. `recorded` gives the value as later runs will get it, once it is accepted. */
-  record(name: string, kind: "value" | "error", value: unknown, duration?: number): { step: NewStep; recorded(): unknown } {
+  record(
+    name: string,
+    kind: "value" | "error",
+    value: unknown,
+    duration?: number,
+    others = "",
+  ): { step: NewStep; recorded(): unknown } {
     const text = encode(value, "the result");
-    const step = newStep(name, kind, `,"value":${text}${duration ? `,"duration_ms":${duration}` : ""}`);
+    const step = newStep(name, kind, `,"value":${text}${duration ? `,"duration_ms":${duration}` : ""}${others}`);
     const recorded = () => {
       this.journal.grow(text);
       // The next attempt of an enclosing step replays it.
@@ -145,6 +171,7 @@ export class Replay {
   /** The handler gets the outcome of a step that has run. */
   ended(name: string): void {
     this.postponement.stepEnded(name);
+    this.catchingUp.given([name]);
     if (this.journal.steps.get(name)?.state === "failed") this.#raise(name);
   }
 
@@ -154,13 +181,17 @@ export class Replay {
   version(given: string): { name: string; isNew: boolean | undefined } {
     const name = checkedStepName(VERSION_STEP + checkedStepName(given, "a version's name"));
     const step = this.journal.take(name, "value");
-    return { name, isNew: step && resultOf(step, this.#job) === true };
+    this.#decisions.hasVersion = true;
+    const isNew = step && resultOf(step, this.#job) === true;
+    if (isNew === false) this.#decisions.noteFalse(name);
+    return { name, isNew };
   }
 
   /** The answer to record for a version that has none. It yields each turn that must come first. */
   *decideVersion(name: string): Generator<Turn, boolean> {
     const isNew = !(yield* hasPassed(this.#job, this.journal, this.turns));
     this.journal.reserve(name);
+    if (!isNew) this.#decisions.noteFalse(name);
     return isNew;
   }
 
@@ -180,6 +211,7 @@ export class Replay {
     if (this.#isOver(plan)) return "replay";
     if (plan.missing.some(({ known }) => known.state !== "pending")) return "record";
     this.#waiting.add(plan);
+    this.catchingUp.reached(plan.names);
     return "wait";
   }
 
@@ -192,7 +224,14 @@ export class Replay {
     if (this.hold !== undefined) return this.attempts.missing;
     const isInDoubt = (plan: Plan) =>
       this.#isAhead(plan) || this.#hasGrown(plan) || (mayReplaceWait(plan) && this.journal.unaskedWait !== undefined);
-    return [...this.#waiting].flatMap((plan) => (isInDoubt(plan) ? [] : plan.missing));
+    return this.stepsOf([...this.#waiting].filter((plan) => plan.missing.length > 0 && !isInDoubt(plan)));
+  }
+
+  /** The steps that the cluster lacks of these plans, after their marks. */
+  stepsOf(plans: readonly Plan[]): NewStep[] {
+    const due = plans.some(({ position }) => position !== undefined) ? this.#decisions.due : [];
+    const marks = this.journal.fitting([...due, ...plans.flatMap(({ mark }) => mark ?? [])]);
+    return [...marks, ...plans.flatMap(({ missing }) => missing)];
   }
 
   /** To be called when the journal has changed. It gives the waits that are now over. */
@@ -224,6 +263,7 @@ export class Replay {
 
   /** The steps of a wait whose turn has come, or a race's winner. It throws for a timeout or a failed child. */
   outcome({ kind, names }: Plan): RecordedStep[] {
+    this.catchingUp.given(names);
     const all = names.map((name) => this.journal.recorded(name));
     const steps = kind === "race" ? all.filter(({ state }) => state !== "withdrawn").slice(0, 1) : all;
     const failed = steps.filter(({ state }) => state === "failed");
@@ -237,14 +277,18 @@ export class Replay {
     throw timedOut(step);
   }
 
-  /** The position of the winner among the `count` members that a race has in this code. */
-  winnerOf(given: string, { names, winner, members = [] }: Plan, count: number): number {
-    const steps = names.map((name) => this.journal.recorded(name));
-    const place = steps.findIndex(({ state }) => state !== "withdrawn");
-    const step = steps[place];
-    const index = (step && positionOfChild(step, place, members)) ?? winner ?? place;
-    if (index < 0 || index >= count) throw final(invalid(`the race ${shown(given)} was won by a wait that it no longer has`));
-    return index;
+  /** Likewise, the step of a wait for a request, or undefined for a timeout. */
+  request(plan: Plan): RecordedStep | undefined {
+    try {
+      return this.outcome(plan)[0];
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** The position of the winner among the members that a race has in this code. */
+  winnerOf({ names, indexes }: Plan): number {
+    return indexes?.[names.findIndex((name) => this.journal.recorded(name).state !== "withdrawn")] as number;
   }
 
   // The end of a run
@@ -254,16 +298,10 @@ export class Replay {
    * `doubt`: the job will be held unless a slow branch asks for its steps; give it time, and ask again with `hasWaited`.
    */
   idle(isBusy: boolean, hasWaited: boolean): "suspend" | "attend" | "doubt" | undefined {
-    if (this.journal.hasNewWork && !this.#hasCheckedVersions) {
-      this.#hasCheckedVersions = true;
-      const name = skippedVersion(this.#job, this.journal);
-      const message = `has passed the version ${shown(name)}, which this worker's code doesn't ask for; is it older?`;
-      if (name) this.warnings.push({ subject: "older_code", message });
-    }
     if (!isBusy && this.hold === undefined) {
       const growth = [...this.#waiting].find((plan) => this.#hasGrown(plan))?.growth;
       // The recorded steps may come after one that was left out.
-      const reason = growth ?? (this.isCutShort ? undefined : (this.#forsakenWait() ?? this.#otherPath()));
+      const reason = growth ?? (this.isCutShort ? undefined : (this.#otherPath() ?? this.#forsakenWait()));
       if (reason !== undefined && !hasWaited) return "doubt";
       this.hold = reason;
     }
@@ -289,15 +327,22 @@ export class Replay {
     return old && `the job has the wait ${shown(old)}, but the code now waits in ${shown(added.name)} instead`;
   }
 
-  #isAhead({ position = Infinity, missing }: Plan): boolean {
-    return missing.length > 0 && this.#unasked.existAfter(position);
+  #isAhead({ position, missing }: Plan): boolean {
+    return missing.length > 0 && position !== undefined && this.#unasked.holdUp(position);
   }
 
-  /** A new step or wait comes before recorded ones that no branch asks for. */
+  /** A new step or wait, or the next round, comes before recorded ones that no branch asks for. */
   #otherPath(): string | undefined {
     for (const [name, position] of this.#deferred) return this.#unasked.reason(name, position);
     const plan = [...this.#waiting].find((each) => this.#isAhead(each));
-    return plan && this.#unasked.reason((plan.missing[0] as NewStep).name, plan.position as number);
+    if (plan) return this.#unasked.reason((plan.missing[0] as NewStep).name, plan.position as number);
+    return this.next === undefined ? undefined : this.#decisions.offPath();
+  }
+
+  /** The handler has returned. This gives the reason to hold its job instead of ending it, if there is one. */
+  returned(): string | undefined {
+    this.hold ??= this.#decisions.offPath() ?? (this.next === undefined ? this.#decisions.lostSignal : undefined);
+    return this.hold;
   }
 
   /** The ending of a run that was left at `continueWith`, if it was. A step between two attempts must end first. */
@@ -307,25 +352,8 @@ export class Replay {
     return { action: "continue", members: `,"details":${this.next}${members(unread.length > 0 ? { unread } : {})}` };
   }
 
-  /** The ending of a run that was left at its waits. It yields the steps that don't fit, and is told if they were sent. */
-  *suspension(): Generator<NewStep[], Suspend, boolean> {
-    const all = batches(this.missing);
-    const steps = all.pop() ?? [];
-    const { wakeUp } = this.postponement;
-    for (const batch of all) {
-      // The ending meets the same refusal, and the worker knows what to do about that.
-      if (!(yield batch))
-        return { action: "record", steps: batch, names: [wakeUp ?? (batch.at(-1) as NewStep).name], needsAll: true };
-    }
-    if (wakeUp) return { action: "record", steps, names: [wakeUp], needsAll: false };
-    const pending = ({ names }: Plan) => names.filter((name) => !this.journal.isSettled(name));
-    const plans = [...this.#waiting];
-    const [only, second] = plans;
-    if (only && !second && only.kind !== "race")
-      return { action: "record", steps, names: pending(only).slice(-MAX_AT_ONCE), needsAll: true };
-    // Each wait can go on alone, but not before its last step is settled. If they are too many, some children are left out.
-    plans.sort((a, b) => Number(a.kind === "children") - Number(b.kind === "children"));
-    const names = plans.flatMap((plan) => pending(plan).slice(plan.kind === "race" ? 0 : -1));
-    return { action: "record", steps, names: names.slice(0, MAX_AT_ONCE), needsAll: false };
+  /** The ending of a run that was left at its waits. */
+  suspension(): Generator<NewStep[], Suspend, boolean> {
+    return suspension([...this.#waiting], this.missing, this.postponement.wakeUp, this.journal);
   }
 }

@@ -2,13 +2,14 @@
 
 import { final, isError, JobboardError, jobFailed } from "../../values/error.js";
 import { encode, parseJson } from "../../values/json.js";
-import { checkedName, cut, failureText, messageOf, shellOption, shown } from "../../values/text.js";
+import { checkedName, cut, describe, failureText, messageOf, shellOption, shown } from "../../values/text.js";
 import type { ReplayedJob } from "./claimed-job.js";
 import type { RecordedStep } from "./steps.js";
 
 /** The room for an error's details; and in an attempt, of which there may be many, for each of message and details. */
 const DETAILS_BYTES = 64 << 10;
 const ATTEMPT_BYTES = 1 << 10;
+const STACK_BYTES = 4 << 10;
 
 /** The steps whose recorded failure each error stands for. */
 const origins = new WeakMap<Error, string[]>();
@@ -85,17 +86,25 @@ function detailsOf(error: unknown, room: number): { details?: unknown } {
   }
 }
 
+/** The frames and causes, which follow the message. The innermost frames come first. */
+function stackOf(error: unknown): { stack?: string } {
+  const [text, message] = [describe(error), messageOf(error)];
+  const start = isError(error) ? text.indexOf("\n", text.indexOf(message) + message.length) : -1;
+  return start < 0 ? {} : { stack: cut(failureText(text.slice(start + 1)), STACK_BYTES) };
+}
+
 /** What a run records of an error: as a step's last, and as JSON for an attempt. */
 export interface StoredError {
   readonly whole: object;
   readonly short: string;
 }
 
-export function storedError(error: unknown): StoredError {
+export function storedError(error: unknown, hasStack: boolean): StoredError {
   const type = isError(error) ? error.constructor.name : "Error";
   const message = failureText(messageOf(error));
-  const short = { type, message: cut(message, ATTEMPT_BYTES), ...detailsOf(error, ATTEMPT_BYTES) };
-  return { whole: { type, message, ...detailsOf(error, DETAILS_BYTES) }, short: encode(short, "the error") };
+  const stack = hasStack ? stackOf(error) : {};
+  const short = { type, message: cut(message, ATTEMPT_BYTES), ...detailsOf(error, ATTEMPT_BYTES), ...stack };
+  return { whole: { type, message, ...detailsOf(error, DETAILS_BYTES), ...stack }, short: encode(short, "the error") };
 }
 
 /** Another program may have kept any value. */

@@ -2,7 +2,7 @@
 
 import type { WireStep } from "../../net/wire.js";
 import { members } from "../../values/json.js";
-import { byteLength } from "../../values/text.js";
+import { byteLength, cut } from "../../values/text.js";
 
 /** The steps of one request, and the names that a job can wait for. */
 export const MAX_AT_ONCE = 1000;
@@ -11,6 +11,14 @@ export const MAX_BYTES = 1 << 20;
 
 /** Whether a step is a library's own, and not the job's work. */
 export const isInternal = (name: string): boolean => /^\$(version:|schema:|attempt:|retry#|refused outcome$|retry$)/.test(name);
+
+export const MARK = "$retry#";
+/** The libraries of 0.6.0 skip only these. */
+export const RUN_MARK = `${MARK}parts:#`;
+export const isMark = ({ name }: { name: string }): boolean => name.startsWith(MARK);
+
+/** The part of a step's name that the names of its attempts and marks have. */
+export const stem = (name: string): string => (name.length <= 66 ? name : cut(name, 200));
 
 export type RecordedStep = Omit<WireStep, "started_on" | "ended_on"> & {
   /** When a wait that this run has recorded ends, by this machine's clock. */
@@ -62,13 +70,21 @@ export function newStep(name: string, kind: string, members = ""): NewStep {
 }
 
 /** Splits steps into requests. Each race has its own, and keeps its turn, since the oldest wait takes a signal. */
-export function batches(steps: readonly NewStep[]): NewStep[][] {
+export function batches(all: readonly NewStep[]): NewStep[][] {
+  const marks = all.filter(isMark);
   const runs: NewStep[][] = [];
-  for (const [index, step] of steps.entries()) {
-    if (index === 0 || step.known.race !== steps[index - 1]?.known.race) runs.push([]);
+  for (const step of all.filter((each) => !isMark(each))) {
+    if (runs.length === 0 || step.known.race !== runs.at(-1)?.[0]?.known.race) runs.push([]);
     runs.at(-1)?.push(step);
   }
-  return runs.flatMap((run) => (isRace(run) ? [run] : byBoardAndSize(run)));
+  const requests = runs.flatMap((run) => (isRace(run) ? [run] : byBoardAndSize(run)));
+  if (marks.length === 0) return requests;
+  // Marks go with the first request, or before it. A restore from a child drops the fingerprints that follow it.
+  const isOfCalls = ({ name }: NewStep) => name.startsWith(`${RUN_MARK}calls:`);
+  const [first = [], ...others] = requests;
+  const together = [...marks.filter((mark) => !isOfCalls(mark)), ...first, ...marks.filter(isOfCalls)];
+  const fits = together.length <= MAX_AT_ONCE && together.reduce((sum, { text }) => sum + byteLength(text), 0) <= MAX_BYTES;
+  return fits && !isRace(first) ? [together, ...others] : [...byBoardAndSize(marks), ...requests];
 }
 
 export const isRace = (steps: readonly NewStep[]): boolean => steps[0]?.known.race !== undefined;

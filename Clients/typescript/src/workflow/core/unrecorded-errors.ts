@@ -4,6 +4,7 @@
 import { shellOption, shown } from "../../values/text.js";
 import { storedNames } from "./checkpoint.js";
 import { ERRORS_MARK, lacksErrors, type ReplayedJob } from "./claimed-job.js";
+import type { Decisions } from "./decisions.js";
 import type { Journal } from "./journal.js";
 import { isInternal, type NewStep, newStep } from "./steps.js";
 import type { Turn, TurnQueue } from "./turn-queue.js";
@@ -22,15 +23,17 @@ export function uncaught(step: string, problem: string): string {
   return `${history}; deploy code that catches step_failed and reads its details, or cancel the job. It has thrown: ${problem}`;
 }
 
-/** Finds the recorded steps that show that an earlier run has gone another way. A job that has all its errors has none. */
+/** Finds the recorded steps that show that an earlier run has gone another way: after such an error, or at a version. */
 export class UnaskedSteps {
   readonly #journal: Journal;
   readonly #turns: TurnQueue;
+  readonly #decisions: Decisions;
   readonly #orders = new Map<string, number>();
   /** Those that the handler may still ask for. The latest is last. */
   readonly #names: string[];
 
-  constructor(job: ReplayedJob, journal: Journal, turns: TurnQueue) {
+  constructor(job: ReplayedJob, journal: Journal, turns: TurnQueue, decisions: Decisions) {
+    this.#decisions = decisions;
     this.#journal = journal;
     this.#turns = turns;
     if (journal.lacksErrors) {
@@ -67,14 +70,20 @@ export class UnaskedSteps {
     return false;
   }
 
-  existAfter(position: number): boolean {
+  /** Whether new work must wait for another branch to ask for them. */
+  holdUp(position: number): boolean {
+    return this.#existAfter(position) || this.#decisions.isOffPath || this.#decisions.onlyLooksOld !== undefined;
+  }
+
+  #existAfter(position: number): boolean {
     const names = this.#names;
     while (names.length > 0 && !this.#isUnasked(names.at(-1) as string)) names.pop();
     return names.length > 0 && this.#orderOf(names.at(-1) as string) > position;
   }
 
   /** Why the job is held instead of beginning a step. */
-  reason(step: string, position: number): string {
+  reason(step: string, position: number): string | undefined {
+    if (!this.#existAfter(position)) return this.#decisions.offPath(step) ?? this.#decisions.offOldPath(step);
     const later = this.#names.find((name) => this.#orderOf(name) > position && this.#isUnasked(name)) as string;
     const problem = `the step ${shown(step)} is new, but the job has gone on to ${shown(later)}`;
     const cause = "an earlier run may have caught an error there without recording it";

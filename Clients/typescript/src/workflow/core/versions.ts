@@ -16,8 +16,9 @@ export const VERSION_STEP = "$version:";
  */
 export function* hasPassed(job: ReplayedJob, journal: Journal, turns: TurnQueue): Generator<Turn, boolean> {
   // A failed attempt stands for its step, until that is recorded.
-  const steps = (job.steps ?? []).filter(({ name, attempt_of: owner, state }) =>
-    owner ? state !== "withdrawn" && !journal.claimed(owner) : !isInternal(name),
+  const steps = (job.steps ?? []).filter(
+    ({ name, attempt_of: owner, state }) =>
+      (owner ? state !== "withdrawn" && !journal.claimed(owner) : !isInternal(name)) && !journal.marks.isInner(owner ?? name),
   );
   const orderOf = ({ name, order }: WireStep) => order ?? journal.estimates.orderOf(name) ?? Infinity;
   const results = steps.filter(({ name, kind }) => kind === "value" && journal.isUsed(name));
@@ -34,15 +35,4 @@ export function* hasPassed(job: ReplayedJob, journal: Journal, turns: TurnQueue)
     if (!journal.isUsed(name) && !journal.wasPause(name)) return true;
   }
   return false;
-}
-
-/** The name of a change that the job has gone through, and that this run's code should have asked for by now. */
-export function skippedVersion({ steps }: ReplayedJob, journal: Journal): string | undefined {
-  const all = steps ?? [];
-  const isSkipped = ({ name, value }: WireStep, offset: number) =>
-    value === true &&
-    name.startsWith(VERSION_STEP) &&
-    !journal.isUsed(name) &&
-    (offset === all.length - 1 || all.slice(offset).some((later) => journal.isUsed(later.name)));
-  return all.find(isSkipped)?.name.slice(VERSION_STEP.length);
 }

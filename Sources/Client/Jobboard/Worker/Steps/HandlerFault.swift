@@ -27,7 +27,7 @@ extension Command {
     package func checkAgainstHandler() throws(JobboardError) {
         guard let run = StepStore.handling.get() else { return }
         switch self {
-        case .post, .workflow(.signal):
+        case .post, .workflow(.signal), .workflow(.send):
             guard StepStore.enclosing.get() == nil, let reason = run.withReplay({ $0.refusalOfWrite() }) else { break }
             throw JobboardError(.invalidArgument, reason, underlying: HandlerFault.writeOutsideStep)
         default: break

@@ -44,8 +44,13 @@ extension JobLoop {
 
     /// Returns the refusal, if there is one.
     func attempt(_ command: WorkflowCommand) async -> JobboardError? {
+        await Self.refusal { () async throws(JobboardError) in try await board.perform(command, timeout: nil) }
+    }
+
+    /// The error of a call; nil if it succeeds.
+    static func refusal(of call: () async throws(JobboardError) -> Void) async -> JobboardError? {
         do throws(JobboardError) {
-            try await board.perform(command, timeout: nil)
+            try await call()
             return nil
         } catch {
             return error

@@ -43,11 +43,13 @@ extension JobboardWorker {
         public let step: String
         /// The child.
         public let child: JobLink
-        /// The last 1 KiB of the child's failure; `cancelled` if it was cancelled. Nil if it has none, or the job had no space.
+        /// The child's failure, cut to 1 KiB; `cancelled` if it was cancelled. Nil if it has none, or the job had no space.
         public let failure: String?
 
         /// What happened.
-        public var description: String { "child '\(step)' (job \(child.id)) was trashed" + (failure.map { ": \($0)" } ?? "") }
+        public var description: String {
+            "child '\(step)' (job \(child.id)) was trashed" + (failure.map { ": \(FailureText.summary(of: $0))" } ?? "")
+        }
     }
 
     /// The last error of a step. Every later run gets this too, so the job is trashed if its handler throws it.

@@ -82,7 +82,7 @@ extension JobboardWorker.Context {
         _ = try await run(name, children, board, detach, isList: true)
     }
 
-    private func receive(_ name: String, _ signal: String, _ deadline: StepDeadline?) async throws -> JobStep {
+    func receive(_ name: String, _ signal: String, _ deadline: StepDeadline?) async throws -> JobStep {
         let outcome = try await settle(NewStep(name, .signal(signal, timeout: deadline)))
         guard let step = outcome.failed else { return outcome.steps[0] }
         throw JobboardWorker.SignalTimedOut(step: step.name, signal: signal)

@@ -33,6 +33,7 @@ extension StepStore {
         try haltIfEnding()
         let handled = withReplay { $0.beginAttempt(of: name) }
         guard !loop.isChecking else { throw Halted() }
+        try await record(marks: withReplay { $0.isNew(name) ? $0.marks() : [] })
         for start in stride(from: 0, to: handled.count, by: Replay.limits.stepsAtOnce) {
             var request = loop.request([], of: job)
             request.handled = Array(handled[start...].prefix(Replay.limits.stepsAtOnce))
@@ -40,6 +41,14 @@ extension StepStore {
             withReplay { $0.reported(handled: request.handled) }
             try haltIfEnding()
         }
+    }
+
+    func record(marks: [NewStep]) async throws {
+        guard !marks.isEmpty else { return }
+        if let refusal = try await loop.persist({ await recordAfterOutput(marks) }), refusal.code != .tooLarge {
+            throw halt(.failure(refusal))
+        }
+        withReplay { $0.recorded(marks: marks) }
     }
 
     private func haltIfEnding() throws {
@@ -64,31 +73,54 @@ extension StepStore {
         watch()
         let start = loop.clock.now
         var outcome: Result<Value, any Error> = .failure(CancellationError())
-        let timeout = await limit(step: name, to: options.timeout ?? loop.options.timeout) {
+        let timeout: Duration? = options.timeout ?? loop.options.timeout
+        let giveUp: @Sendable () async -> Void = { await self.giveUp(stuck: name, since: start, options) }
+        let lateness = await limit(to: timeout, ifStuck: giveUp) {
             do {
                 let value: Value = try await Self.enclosing.withValue(ObjectIdentifier(self)) {
-                    try await Self.attempted.withValue(name) { try await body() }
+                    try await Self.attempted.withValue(name) {
+                        try await attributingOutput(to: name) { try await callThroughMiddleware(name, body) }
+                    }
                 }
                 outcome = .success(value)
             } catch {
                 outcome = .failure(error)
             }
         }
-        let length = UInt32(clamping: max(1, (loop.clock.now - start).clampedMilliseconds))
+        if lateness == .stuck { throw Halted() }
+        let length = milliseconds(since: start)
         switch outcome {
         case .success(let value):
             return try await storeOutcome(name, length) { .value(try encode(value)) }
         case .failure(let error):
             if let interruption = interruption(by: error) {
+                voidOutput(of: name)
                 withReplay { $0.giveUp(step: name) }
                 throw interruption
             }
             var failure = JobboardWorker.StepFailed(keeping: error, of: name)
-            if let timeout, error is CancellationError { failure = .init(exceeding: timeout, in: name) }
+            if let timeout, lateness == .late, error is CancellationError { failure = .init(exceeding: timeout, in: name) }
             if try await recordAttempt(failure, of: error, length, options) { return nil }
             _ = try await storeOutcome(name, length) { .error(try failure.json()) }
             throw failure
         }
+    }
+
+    private func milliseconds(since start: Duration) -> UInt32 {
+        UInt32(clamping: max(1, (loop.clock.now - start).clampedMilliseconds))
+    }
+
+    /// Counts an attempt that its timeout has not stopped, and gives the job back without waiting for the handler.
+    private func giveUp(stuck name: String, since start: Duration, _ options: JobboardWorker.StepOptions) async {
+        _ = halt(.stop)
+        endOutput(of: name)
+        let failure = JobboardWorker.StepFailed(
+            step: name, type: "Timeout", message: "outcome unknown: it still ran a minute after its timeout")
+        let length = milliseconds(since: start)
+        if (try? await recordAttempt(failure, of: CancellationError(), length, options)) == false {
+            _ = try? await storeOutcome(name, length) { .error(try failure.json()) }
+        }
+        stuck.continuation.yield()
     }
 
     /// What the step throws if its error says nothing about its work.
@@ -117,7 +149,7 @@ extension StepStore {
         guard var step = withReplay({ $0.attempt(of: name, error: json, delayMilliseconds: milliseconds) }) else { return false }
         step.runMilliseconds = length
         // At once, since the run may end without a suspension.
-        if let refusal = try await loop.persist({ await loop.record([step], of: job) }) {
+        if let refusal = try await loop.persist({ await recordAfterOutput([step]) }) {
             guard refusal.code == .tooLarge else { throw halt(.failure(refusal)) }
             return false
         }

@@ -33,16 +33,33 @@ extension StepStore {
     var jobWithProgress: Job {
         guard job.isMaxFailuresDefault, withReplay({ $0.progress.hasRecorded }) else { return job }
         var changed = job
-        changed.changeWorkflow { $0.overcome.failures = job.failureCount }
+        changed.changeWorkflow { $0.countsAtLastStep.failures = job.failureCount }
         return changed
     }
 
     /// For a run that is about to consume its job. The answer to that tells what was left in the inbox.
-    func warnOfLostSignals() async {
-        let abandoned = loop.configuration.runsScripts ? [] : withReplay { $0.unreadWaits }
-        guard !abandoned.isEmpty else { return }
-        await readNews()
-        withReplay { $0.warnOfSignals(takenBy: abandoned) }
+    func checkCompletion() async {
+        if withReplay({ !$0.unreadWaits.isEmpty }), !loop.isChecking { await readNews() }
+        withReplay { $0.checkCompletion() }
+    }
+
+    /// The handler has returned, so it gets no further signal.
+    func noteUnreadWaits() { state.withLockedValue { $0.unread = $0.replay.waitsToGiveBack } }
+
+    /// Sends what must reach the cluster before the report. Returns a retriable error if that fails.
+    func prepare(for report: JobLoop.Report) async -> JobboardError? {
+        if let error = await flushOutput(isFinal: report.savesOutcome) { return error }
+        guard case .verdict(.consume) = report, case let unread = state.withLockedValue({ $0.unread }), !unread.isEmpty else {
+            return nil
+        }
+        var request = loop.request([], of: job)
+        request.unread = Array(unread.prefix(Replay.limits.stepsAtOnce))
+        if let refusal = await loop.attempt(.record(request)) {
+            if refusal.isRetriable { return refusal }
+            withReplay { $0.warnOfSignals(takenBy: unread) }
+        }
+        state.withLockedValue { $0.unread = [] }
+        return nil
     }
 
     /// The handler has ended with this error. Holds the job if it has steps that other code could go on from.

@@ -30,11 +30,11 @@ extension StepStore {
         }
     }
 
-    /// Holds a job with `UnrecordedErrors` before it begins these steps, unless other tasks ask for its later ones.
+    /// Holds the job if it must not begin these steps, unless other tasks ask for its recorded ones meanwhile.
     func checkUnasked(before new: [String]) async throws {
         let origin = origin
-        try await waitForReplay { $0.unaskedStep(before: new, from: origin) != nil }
-        try ask { try $0.checkUnasked(before: new, from: origin) }
+        try await waitForReplay { $0.obstacle(before: new, from: origin) != nil }
+        if let reason = withReplay({ $0.obstacle(before: new, from: origin) }) { throw halt(.hold(reason)) }
     }
 
     /// Gives other tasks time to ask first, and keeps the run from unwinding meanwhile.

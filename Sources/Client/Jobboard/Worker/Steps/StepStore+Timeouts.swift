@@ -14,26 +14,32 @@ extension StepStore {
     /// How long a step has to return after its timeout has cancelled it.
     private static let grace = Duration.seconds(60)
 
-    /// Runs the work to its end, and cancels it at the timeout. Returns the timeout if it has come to that.
+    enum Lateness: Sendable { case inTime, late, stuck }
+
+    /// Runs the work to its end, and cancels it at the timeout.
+    /// - Parameter ifStuck: runs if the work has not ended after the grace period either.
     func limit(
-        step name: String, to timeout: Duration?, isolation: isolated (any Actor)? = #isolation, _ work: () async -> Void
-    ) async -> Duration? {
+        to timeout: Duration?, ifStuck: @escaping @Sendable () async -> Void, isolation: isolated (any Actor)? = #isolation,
+        _ work: () async -> Void
+    ) async -> Lateness {
         guard let timeout else {
             await work()
-            return nil
+            return .inTime
         }
         return await withoutActuallyEscaping(work) { work in
             // Keeps this closure in the caller's isolation.
             _ = isolation
-            return await race(work, against: timeout, step: name) ? timeout : nil
+            return await race(work, against: timeout, ifStuck: ifStuck)
         }
     }
 
-    private func race(_ work: @escaping () async -> Void, against timeout: Duration, step name: String) async -> Bool {
+    private func race(
+        _ work: @escaping () async -> Void, against timeout: Duration, ifStuck: @escaping @Sendable () async -> Void
+    ) async -> Lateness {
         let loan = Loan(work)
         defer { loan.work = nil }
         let end = loop.clock.now + .nanoseconds(timeout.clampedNanoseconds)
-        return await withTaskGroup(of: Bool.self, returning: Bool.self) { group in
+        return await withTaskGroup(of: Bool.self, returning: Lateness.self) { group in
             group.addTask {
                 await loan.run()
                 return false
@@ -41,16 +47,15 @@ extension StepStore {
             group.addTask { await self.sleep(until: end) }
             let isLate = await group.next() == true
             group.cancelAll()
-            guard isLate else { return false }
-            let waiting = Task {
-                guard await self.sleep(until: end + Self.grace) else { return }
-                let reason = "step '\(name)' still runs a minute after its timeout of \(timeout)"
-                _ = self.halt(.hold(reason))
-                self.overdue.continuation.yield(reason)
+            guard isLate else { return .inTime }
+            let waiting = Task { () async -> Lateness in
+                guard await self.sleep(until: end + Self.grace) else { return .late }
+                await ifStuck()
+                return .stuck
             }
             await group.waitForAll()
             waiting.cancel()
-            return true
+            return await waiting.value
         }
     }
 

@@ -42,7 +42,7 @@ extension StepStore {
             withReplay { $0.cancelled(request, haltedFor: hasHalted ? wait : nil) }
             throw error
         }
-        return try ask { try $0.outcome(of: request) }
+        return withReplay { $0.outcome(of: request) }
     }
 
     private func isSettledAtOnce(_ wait: SuspensionPlan.Wait) async throws -> Bool {

@@ -73,6 +73,7 @@ extension StepStore {
         var hasRecorded = false
         for request in requests {
             do throws(JobboardError) {
+                if let error = await flushOutput() { throw error }
                 try await loop.record(request, of: job, suspendingFor: nil)
             } catch {
                 loop.warnIfFull(error, job)

@@ -19,6 +19,13 @@ final class StepStore: Sendable {
         var hasTimedOut = false
         /// Why the result of a child could not be read.
         var failedRead: JobboardError?
+        var output: OutputSender?
+        var hasEnded = false
+        /// The steps whose functions may emit, by the number of the call.
+        var openWork: [Int: String] = [:]
+        var lastWork = 0
+        /// Once the handler has returned: the waits whose signals it has not got.
+        var unread: [String] = []
     }
 
     /// The store whose step the current task is running.
@@ -33,8 +40,8 @@ final class StepStore: Sendable {
     let checkpoints: CheckpointStore
     let state: NIOLockedValueBox<State>
     let claimedAt = ContinuousClock.now
-    /// The reasons for holding the job without waiting for its handler.
-    let overdue = AsyncStream.makeStream(of: String.self)
+    /// Says that a step has not stopped, so that the job is given back without waiting for its handler.
+    let stuck = AsyncStream.makeStream(of: Void.self)
     /// The job's `maxRun`, on the worker's clock.
     let timeLimit: (start: Duration, length: Duration)?
 
@@ -80,19 +87,10 @@ final class StepStore: Sendable {
     }
 
     private func error(for refusal: Replay.Refusal) -> any Error {
-        switch refusal {
-        case .usedTwice(let name): return JobboardWorker.Reject("the step name '\(name)' is used twice in one run")
-        case .ended: return Halted()
-        case .invalid(let reason): return JobboardWorker.Reject(reason)
-        case .invalidName(let reason):
-            var reject = JobboardWorker.Reject(reason)
-            reject.source = .invalidName
-            return reject
-        case .unstored(let name): return JobboardWorker.Reject(unstored: name, of: job.id, on: job.board)
-        case .full(let name):
-            let full = StoredRefusal(.stepsFull, ["\(job.id)", "\(Replay.limits.steps)", "\(Replay.limits.stepBytes)"]).error
-            return JobboardWorker.Reject("can't store step '\(name)': \(full)")
-        }
+        guard let reason = refusal.reason(for: job) else { return Halted() }
+        var reject = JobboardWorker.Reject(reason)
+        if case .invalidName = refusal { reject.source = .invalidName }
+        return reject
     }
 
     /// The result of a step as JSON: the stored one, or else what `body` returns, once that is stored.
@@ -153,13 +151,18 @@ final class StepStore: Sendable {
         let value: Value
         do {
             try Task.checkCancellation()
-            value = try await body()
+            try await record(marks: withReplay { $0.marks(ofInner: name) })
+            value = try await attributingOutput(to: name, body)
         } catch {
-            guard keepsError, !JobboardWorker.StepFailed.isAboutRun(error), HandlerFault.misfit.reason(of: error) == nil else {
+            guard keepsError, !(error is Halted), !JobboardWorker.StepFailed.isAboutRun(error),
+                HandlerFault.misfit.reason(of: error) == nil
+            else {
+                voidOutput(of: name)
                 withReplay { $0.giveUp(step: name) }
                 throw error
             }
             let failure = JobboardWorker.StepFailed(keeping: error, of: name)
+            try? await record(marks: withReplay { $0.marks(ofInner: name, hasFailed: true) })
             try await store(name) { NewStep(name, .error(try failure.json())) }
             throw failure
         }
@@ -175,6 +178,7 @@ final class StepStore: Sendable {
         guard !loop.isChecking else { return chosen.value.elementsEqual("true".utf8) }
         if withReplay({ $0.ending != nil }) { throw Halted() }
         try reserveSpace(for: step)
+        if origin.isInsideStep { try await record(marks: withReplay { $0.marks(ofInner: step) }) }
         try await store(step) { chosen }
         withReplay { $0.stored(version: step) }
         return chosen.value.elementsEqual("true".utf8)
@@ -198,7 +202,8 @@ final class StepStore: Sendable {
     @discardableResult
     func store(_ name: String, _ make: () throws -> NewStep) async throws -> [UInt8] {
         do {
-            let step = try make()
+            var step = try make()
+            if name.hasPrefix(JobStep.answerPrefix) { step.answer = withReplay { $0.progress.answers[Array(name.utf8)] } }
             try await record(step)
             watch()
             return step.value
@@ -214,7 +219,7 @@ final class StepStore: Sendable {
         do {
             try await loop.store(step.name) { () async -> JobboardError? in
                 // In a task of its own, which a cancellation does not reach: work that is done should be recorded.
-                await Task { [loop, job] in await loop.record([step], of: job) }.value
+                await Task { await self.recordAfterOutput([step]) }.value
             }
             withReplay { $0.recorded(step) }
         } catch {

@@ -12,10 +12,11 @@ from django.db import connections
 from django.tasks import task_backends
 from django.utils.module_loading import autodiscover_modules
 from jobboard._app import App
+from jobboard._core.visible import make_visible, visible
 from jobboard._worker import command, logs, processes, supervisor
 from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.pool import INVALID
-from jobboard.django._startup import early_threads, held_resource
+from jobboard.django._startup import early_threads, taken_resource
 from jobboard.django.backend import JobboardBackend
 from jobboard.errors import JobboardError
 
@@ -67,6 +68,8 @@ class Command(BaseCommand):
             return backend.app
 
         def set_up_logs() -> None:
+            # Django logs a task's last failure itself.
+            logging.getLogger("django.tasks").addFilter(make_visible)
             if (log := logging.getLogger("jobboard")).hasHandlers():
                 return
             level = "INFO" if options["verbosity"] else "WARNING"
@@ -91,7 +94,7 @@ class Command(BaseCommand):
         try:
             status = command.work(load, set_up_logs, argparse.Namespace(**options), again, supervise)
         except JobboardError as error:
-            raise CommandError(error, returncode=command.exit_code(error)) from None
+            raise CommandError(visible(str(error)), returncode=command.exit_code(error)) from None
         if status:
             sys.exit(status)
 
@@ -102,8 +105,8 @@ def _supervise(again: processes.Command, worker_settings: WorkerSettings, /) -> 
         logs.log.warning("Django's startup %s, so the supervisor %s", reason, effect)
         supervisor.supervise_afresh(again, worker_settings)
 
-    if (held := held_resource()) is not None:
-        drop_django(f"holds {held}")
+    if (resource := taken_resource()) is not None:
+        drop_django(f"holds {resource}")
     if threads := early_threads():
         advice = "--drop-django ends them there, and --keep-django only ends this warning"
         print(f"jobboard: these threads run in the supervisor too: {', '.join(threads)}; {advice}", file=sys.stderr)

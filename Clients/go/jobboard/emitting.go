@@ -1,0 +1,87 @@
+package jobboard
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/output"
+	"jobboard.example/jobboard.git/Clients/go/internal/replay"
+	"jobboard.example/jobboard.git/Clients/go/internal/wire"
+)
+
+// Emit adds up to 64 KiB of JSON to a topic of the handler's job, for [Client.Follow]. A topic must not begin with "$".
+//
+// It never waits. Values are sent in batches, and always before the step, suspension or end that follows them. If more than 4 MiB
+// are unsent, the oldest are dropped. Values that can't be delivered are no error.
+//
+// If an attempt of a step or a job fails, followers learn that its values are void. A replay emits nothing again: outside steps,
+// it skips as many values as the earlier runs have emitted, for each topic and each index in [Parallel]. So keep the order of
+// such branches the same in all runs, and give your own goroutines a topic each. Otherwise emit inside steps, as a handler
+// must that has both steps and [SaveCheckpoint].
+//
+// After a wait has returned [ErrSuspended], it emits nothing, and returns that too.
+func Emit(ctx context.Context, topic string, value any) error {
+	s, problem := handlerScope(ctx, "Emit")
+	data, err := encodeWithin(wire.MaxMessageBytes, value, "an emitted value")
+	if err = cmp.Or(problem, checkTopic(topic), err); err != nil {
+		return err
+	}
+	if data == nil {
+		data = []byte("null")
+	}
+	emitted := output.Value{Topic: topic, Step: s.step, JSON: data}
+	f := &s.run.flow
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if s.isSuspending() {
+		return ErrSuspended
+	}
+	if s.step == "" {
+		if emitted.Series = topic; s.path != "" {
+			emitted.Series += "\n" + s.path
+		}
+		f.makeCore()
+		isNew, hasRoom := f.core.CountOutput(emitted.Series)
+		if !hasRoom {
+			const text = "can't emit on the topic %q: the job uses too many topics and branches outside steps; emit inside a step"
+			return newError(ErrTooLarge, text, topic)
+		}
+		if !isNew {
+			return nil
+		}
+	}
+	s.emit(emitted)
+	return nil
+}
+
+func checkTopic(topic string) error {
+	if err := replay.CheckName(topic); err != nil {
+		return invalid("the topic is invalid: %v", err)
+	}
+	if strings.HasPrefix(topic, "$") {
+		return invalid("topics that begin with \"$\" are reserved; got %q", topic)
+	}
+	return nil
+}
+
+// voidInner follows a step that has ended without a record. Inside another, this claim may repeat it. It takes the lock.
+func (s *scope) voidInner(name string) {
+	if sender := s.run.output.Load(); sender != nil && s.step != "" {
+		s.run.flow.locked(func() { sender.add(output.Value{Topic: "$void", Step: name, JSON: []byte("null")}) })
+	}
+}
+
+// emit is called with the workflow's lock, so that no value of an attempt comes after the attempt's record.
+func (s *scope) emit(value output.Value) {
+	r := s.run
+	f := &r.flow
+	if r.loop.isCheck || !f.isRunning || s.running.isOver() {
+		return
+	}
+	if r.output.Load() == nil {
+		f.makeCore()
+		r.output.Store(newSender(&r.claim, f.core.FinalOutput()))
+	}
+	r.output.Load().add(value)
+}
