@@ -86,7 +86,9 @@ class Plan:
         def inner(block: Block, name: str, member_of: str | None = None) -> Block:
             inside = replace(place, within=(*place.within, at), site=f"{place.site}.{name}", member_of=member_of)
             if name in ("opening", "body") and kind == "step":
-                inside = replace(inside, steps=(*place.steps, at))
+                # A step that only one code has runs when that code gets the job, which may have gone further by then.
+                strand = at if given.keys() & {"added", "removed"} else place.strand
+                inside = replace(inside, steps=(*place.steps, at), strand=strand)
             elif name == "catch" or kind == "parallel":
                 # After a restore, a job may not come to a `catch` again.
                 topic = place.topic if "one_topic" in given else f"{at}.{name}"

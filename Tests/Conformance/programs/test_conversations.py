@@ -30,6 +30,15 @@ def test_a_step_has_the_values_of_its_recorded_attempt_in_their_order():
     assert story("p.0@1", "0@0", "1@1").verdict == story("kept:flaky p.0@1", "0@1").verdict == {"law 8 not void"}
 
 
+def test_only_a_step_that_one_code_lacks_may_emit_after_later_ones():
+    def verdict(**change):
+        story = Story(step(streams=True, **change), sleep(1, emits=True)).value("p.1.e@0")
+        return story.value("p.0.opening.0@2", step="p.0").value("p.0.opening.1@2", step="p.0").verdict
+
+    assert verdict() == {"law 8 order"}
+    assert verdict(added=True) == verdict(removed=True) == set()
+
+
 def test_only_a_replay_logs_nothing():
     def story(event):
         return Story(step(emits=True, flaky=1)).emitted().logged().line(event, value="p.0@0").resume().emitted()
