@@ -11,7 +11,7 @@ import WireFormat
     let kin = ["parents", "parent_group", "after_unknown_group", "posted_by"]
     let progress = [
         "steps", "signals", "suspended", "called_by", "on_trash_job", "omitted_steps", "lost_signals", "overcome_failures",
-        "strict", "held",
+        "strict", "held", "step_failures",
     ]
 
     @Test func `the table has every stored property of a new job and of a job`() {
@@ -40,7 +40,8 @@ import WireFormat
             "inbox": ["signals"], "suspension": ["suspended"], "caller": ["called_by"], "hook": ["on_trash"],
             "hookJobs": ["on_trash_job"], "omitted": ["omitted_steps"], "countsAtLastStep": ["overcome_failures"], "rank": [],
             "needsRaces": [], "hasClaimStart": ["claimed_on"], "movedResultBytes": [], "referencedBytes": [],
-            "cancelledRun": [], "undone": [], "earlierRun": [], "ownerSeesRaces": ["steps_version"],
+            "cancelledRun": [], "undone": [], "earlierRun": [], "lastPost": [], "startingSignals": [],
+            "ownerSeesRaces": ["steps_version"],
             "ownerKnowsAttempts": ["steps_version"], "errorRecording": ["strict", "held"], "isSameExplicit": ["on_conflict"],
             "isFailureLimitDefault": ["max_failures_is_default"], "isMaxFailuresDefault": ["max_failures_is_default"],
         ]
@@ -123,7 +124,8 @@ import WireFormat
         let client = interfaces.client
         let job = try await client.post(NewJob("order"), board: "strict").job
         _ = try await client.claim(job.id, worker: "ann", board: "strict")
-        var want = StepRequest(ClaimCredential(board: "strict", job: job.id, who: "ann"), steps: [])
+        let failed = NewStep("card", .error(Array(#""declined""#.utf8)))
+        var want = StepRequest(ClaimCredential(board: "strict", job: job.id, who: "ann"), steps: [failed])
         want.recordsErrors = true
         want.hold = "changed"
         _ = try await client.perform(.record(want))
