@@ -132,3 +132,17 @@ def test_a_posted_listing_keeps_requests_posts_and_what_was_emitted(node: Board)
         assert node.succeed("ask", "--key", "k", "say", "--idempotency-key", request).stdout == "2\n"
         (end,) = entries(node, "follow", job)
     assert [signal["value"] for signal in show(node, end["successor"])["signals"]] == [3]
+
+
+def test_a_script_that_resumes_from_checkpoints_emits_each_value_once(node: Board) -> None:
+    script = r"""
+        set -e
+        for row in $(seq "${JOBBOARD_CHECKPOINT:-0}" 2); do
+            jobboard emit rows --value "$row"
+            jobboard step sleep "pause $row" 1ms
+            jobboard extend "$JOBBOARD_JOB" --checkpoint $((row + 1)) >/dev/null
+        done
+    """
+    job = post(node, "export")
+    with working(node, script):
+        assert node.succeed("follow", job, "rows").stdout == "0\n1\n2\n"

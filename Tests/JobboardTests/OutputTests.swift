@@ -104,6 +104,20 @@ extension JobBoard {
         #expect(try await board.shownOutput(of: id) == ["1", "(2)", "2", "end"])
     }
 
+    @Test func `a workflow that resumes from checkpoints emits each value once`() async throws {
+        let id = try await bench.post()
+        let worker = bench.worker { context in
+            for part in (context.job.checkpoint.flatMap { Int(String(decoding: $0, as: UTF8.self)) } ?? 0)..<3 {
+                try context.emit("rows", 3 * part)
+                try await context.sleep("pause \(part)", for: .seconds(1))
+                for row in 1...2 { try context.emit("rows", 3 * part + row) }
+                try await context.saveCheckpoint(part + 1)
+            }
+        }
+        try await bench.run(id, for: .seconds(60), worker)
+        #expect(try await board.shownOutput(of: id) == (0..<9).map { "\($0)" } + ["end"])
+    }
+
     @Test func `a run that has lost its claim emits no more, and what it emitted is void`() async throws {
         let id = try await bench.post()
         let gate = TimelineBench.Gate()

@@ -1,4 +1,5 @@
 import BoardState
+import Consensus
 import DiskSimulation
 import Primitives
 import Testing
@@ -82,6 +83,26 @@ struct ConversationTests {
         let before = node.engine.countedBytes
         try node.turn([node.write(Self.emit(4000, on: "a", first: 1, claim))])
         #expect(node.engine.countedBytes - before < 200 && node.engine.state.machine.outputBytes == 4001 * 34)
+    }
+
+    @Test(arguments: [(64, 16), (1024, nil)] as [(UInt64, Int?)])
+    func `the leader fits output to the memory limit, whatever a worker asks for`(limit: UInt64, budget: Int?) throws {
+        var node = try LoneEngine { $0.replica.memoryBytes = limit << 20 }
+        var want = EmitRequest(try Self.claimedJob(on: &node), first: 0, values: [])
+        want.memoryLimit = 1
+        var command = Command.workflow(.emit(want))
+        node.engine.fitConversationToRoom(&command)
+        want.memoryLimit = budget.map { UInt64($0 * 4) << 20 }
+        #expect(command == .workflow(.emit(want)))
+    }
+
+    @Test func `unread signals can be returned at the memory limit`() {
+        var want = StepRequest(ClaimCredential(board: Self.board, job: JobID(high: 1, low: 1), who: "w"), steps: [])
+        want.unread = ["a"]
+        var memory = MemoryHeadroom()
+        memory.refresh(used: 2000, limit: 1000)
+        let facts = Command.workflow(.record(want)).facts
+        #expect(memory.refusal(of: facts, growth: UInt64(facts.growth)) == nil)
     }
 
     @Test func `a job beyond its rate may go on as time passes, though nothing is logged`() throws {

@@ -8,10 +8,13 @@ extension Dice {
         for index in want.steps.indices { want.steps[index].answer = maybe { StepAnswer(to: $0.text(), refuses: $0.coin()) } }
         want.unread = list { $0.text() }
         let values = list { EmitRequest.Value($0.text(), json: $0.bytes(), step: $0.maybe { $0.text() }) }
-        let emit = EmitRequest(credential(), first: number(), values: values, counts: maybe { $0.bytes() }, isFinal: coin())
+        var emit = EmitRequest(credential(), first: number(), values: values, counts: maybe { $0.bytes() }, isFinal: coin())
+        emit.memoryLimit = maybe { $0.number() }
         let recipients: [SignalRequest.Recipient] = [.existing(.job(jobID())), .existing(.key(text())), .post(newJob())]
-        let signals = recipients.map {
-            SignalRequest(board: text(), to: $0, name: text(), value: bytes(), request: maybe { $0.text() })
+        let signals = recipients.map { recipient in
+            var want = SignalRequest(board: text(), to: recipient, name: text(), value: bytes(), request: maybe { $0.text() })
+            want.memoryLimit = maybe { $0.number() }
+            return want
         }
         let all: [WorkflowCommand] = [.record(want), .emit(emit)] + signals.map { .send($0) }
         return all.map { SessionCommand(session: 300, sequence: 5, acknowledgedBelow: 4, command: .workflow($0)) }

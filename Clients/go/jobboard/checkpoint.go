@@ -142,7 +142,7 @@ func SaveCheckpoint(ctx context.Context, value any) error {
 		return ErrSuspended
 	}
 	// The next run goes on from here. But if this is inside a step, it repeats the code before that step.
-	if s.step == "" && !r.output.Load().finalize(ctx) {
+	if s.step == "" && !s.finalizeOutput(ctx) {
 		return wire.Interruption(ctx).Public()
 	}
 	r.checkpoint.mu.Lock()

@@ -17,8 +17,8 @@ import (
 //
 // If an attempt of a step or a job fails, followers learn that its values are void. A replay emits nothing again: outside steps,
 // it skips as many values as the earlier runs have emitted, for each topic and each index in [Parallel]. So keep the order of
-// such branches the same in all runs, and give your own goroutines a topic each. Otherwise emit inside steps, as a handler
-// must that has both steps and [SaveCheckpoint].
+// such branches the same in all runs, and give your own goroutines a topic each. A [SaveCheckpoint] outside steps starts the
+// counts again, since the next run goes on from there.
 //
 // After a wait has returned [ErrSuspended], it emits nothing, and returns that too.
 func Emit(ctx context.Context, topic string, value any) error {
@@ -74,14 +74,34 @@ func (s *scope) voidInner(name string) {
 
 // emit is called with the workflow's lock, so that no value of an attempt comes after the attempt's record.
 func (s *scope) emit(value output.Value) {
+	if sender := s.openOutput(); sender != nil {
+		sender.add(value)
+	}
+}
+
+// openOutput is called with the lock. It returns nil if nothing may be sent.
+func (s *scope) openOutput() *sender {
 	r := s.run
 	f := &r.flow
 	if r.loop.isCheck || !f.isRunning || s.running.isOver() {
-		return
+		return nil
 	}
 	if r.output.Load() == nil {
 		f.makeCore()
 		r.output.Store(newSender(&r.claim, f.core.FinalOutput()))
 	}
-	r.output.Load().add(value)
+	return r.output.Load()
+}
+
+// finalizeOutput precedes a checkpoint. It reports false if ctx has ended first.
+func (s *scope) finalizeOutput(ctx context.Context) bool {
+	var sender *sender
+	f := &s.run.flow
+	f.locked(func() {
+		if f.core != nil && f.core.HasCountedOutput() {
+			sender = s.openOutput()
+			f.core.RestartOutputCounts()
+		}
+	})
+	return sender.finalize(ctx)
 }

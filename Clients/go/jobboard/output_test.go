@@ -204,6 +204,20 @@ func TestValuesBeforeACheckpointOrAStoredOutcomeStay(t *testing.T) {
 	equal(t, followed(it.ctx, handle, "words"), "saved unsaved (void) last (end)")
 }
 
+func TestAWorkflowThatResumesFromCheckpointsEmitsEachValueOnce(t *testing.T) {
+	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
+		first, _, err := jobboard.LoadCheckpoint[int](ctx)
+		for row := first; row < 3 && err == nil; row++ {
+			say(ctx, row)
+			if err = nap(ctx, fmt.Sprint("pause ", row)); err == nil {
+				err = jobboard.SaveCheckpoint(ctx, row+1)
+			}
+		}
+		return nil, err
+	})
+	equal(t, followed(ctx, handle, "words"), "0 1 2 (end)")
+}
+
 func TestABadValueOrTopicLosesNothingElse(t *testing.T) {
 	nested := func(depth int) json.RawMessage {
 		return []byte(strings.Repeat("[", depth) + strings.Repeat("]", depth))

@@ -127,6 +127,29 @@ test("a lost claim emits nothing more, and its values since the last checkpoint 
   );
 });
 
+test("a workflow that saves checkpoints, between its steps or in one, emits each value once", async () => {
+  const { app, board } = setUp();
+  const between = app.task("between", async (_, run) => {
+    for (let row = Number(run.checkpoint ?? 0); row < 3; row++) {
+      run.emit("rows", row);
+      await run.sleep(`pause ${row}`, 0);
+      await run.saveCheckpoint(row + 1);
+    }
+  });
+  const inside = app.task("inside", async (_, run) => {
+    run.emit("rows", "begun");
+    await run.step("copy", () => run.saveCheckpoint(1));
+    await run.sleep("pause", 0);
+    run.emit("rows", "ended");
+  });
+  const jobs = [await between.post(), await inside.post()];
+  await board.runUntilIdle();
+  assert.deepEqual(await Promise.all(jobs.map((job) => seen(job, "rows"))), [
+    [0, 1, 2],
+    ["begun", "ended"],
+  ]);
+});
+
 test("the output of a run whose outcome is kept for the next attempt stays valid", async () => {
   const { app, board } = setUp();
   const uuid = "0af76519-16cd-43dd-8448-eb211c80319c";

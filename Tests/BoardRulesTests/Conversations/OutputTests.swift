@@ -138,6 +138,59 @@ import Testing
         #expect(try board.shown(1) == [])
     }
 
+    @Test mutating func `output and answers go when the archive drops their job, since no purge could find it then`() throws {
+        limit { $0.completedJobs = 1 }
+        var plan = ArchivePlan()
+        plan.limits = [ArchivePlan.Limits(node: 1, bytes: 1 << 30, age: .max)]
+        board.machine.adopt(plan, for: .finished)
+        board.start(1)
+        board.ask(1, "r")
+        board.emit(1, "0")
+        board.wait(1)
+        board.complete(1)
+        board.complete(2)
+        board.wait(60_000)
+        try board.restart()
+        #expect(try board[1] == nil && board.shown(1) == ["0", "end"] && board.status("r")?.state == .unanswered)
+        plan.begin(at: board.machine.lastPosition)
+        board.machine.adopt(plan, for: .finished)
+        #expect(try board.shown(1) == [] && board.status("r") == nil)
+        board.machine.eraseDeletedConversations()
+        #expect(board.machine.conversationBytes == 0)
+    }
+
+    @Test mutating func `under a small memory limit, output and answers keep to their parts of it`() throws {
+        board.start(1)
+        for number in 0..<10 { board.ask(1, "r\(number)") }
+        board.complete(1)
+        board.start(2)
+        var want = EmitRequest(board.owner(2), first: 0, values: Array(repeating: .init("t", json: [49]), count: 100))
+        want.memoryLimit = 8000
+        _ = board.runAndCheck(.workflow(.emit(want)))
+        #expect(try board.machine.outputBytes <= 2000 && board.shown(2).first == "dropped")
+        #expect(board.machine.conversationBytes <= 3000 && board.status("r0") == nil && board.status("r9") != nil)
+    }
+
+    @Test mutating func `a checkpoint clears the marks, since the next run would skip new values for them`() {
+        board.start(1, stepSupport: .attempts)
+        board.emit(1, "0", counts: "[1]")
+        board.add(1, .value("a"))
+        board.emit(1, first: 1, isFinal: true)
+        #expect(board[1]?.steps.map { $0.isInternal ? String(decoding: $0.value, as: UTF8.self) : $0.name } == ["{}", "a"])
+    }
+
+    @Test mutating func `a restore warns a follower of values that are too old to be voided`() throws {
+        limit { $0.jobOutputBytes = 120 }
+        board.start(1, stepSupport: .attempts)
+        board.emit(1, "0", in: "a")
+        board.add(1, .value("a"))
+        board.emit(1, "1", "2", "3", "4", first: 1, topic: OutputEntry.logTopic)
+        let cursor = try #require(try board.entries(1).last?.position)
+        _ = board.runAndCheck(.cancel(board: "default", job: jobID(1)))
+        board.restore(1, .afresh)
+        #expect(try board.shown(1, after: cursor) == ["dropped"])
+    }
+
     @Test mutating func `a purge deletes the output, so that another job with the id has none`() throws {
         board.start(1)
         board.emit(1, "0")

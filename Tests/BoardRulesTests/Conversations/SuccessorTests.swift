@@ -79,6 +79,27 @@ import Testing
         #expect(try values(of: successor()) == ["2"])
     }
 
+    @Test(arguments: [false, true])
+    mutating func `more unread signals than a request has steps go on in their order`(continues: Bool) throws {
+        begin()
+        let names = (0..<1100).map { "w\($0)" }
+        for (number, name) in names.enumerated() {
+            let post = SignalRequest(
+                board: "default", to: .post(newJob(2) { $0.key = "chat" }), name: "go", value: Array("\(number)".utf8))
+            _ = board.run(.workflow(.record(StepRequest(board.owner(1), steps: [.wait(name)]))))
+            _ = board.run(.workflow(.send(post)))
+        }
+        var want = StepRequest(board.owner(1), steps: [])
+        want.unread = names
+        let command: WorkflowCommand = continues ? .continueWith(board.owner(1), details: [], unread: names) : .record(want)
+        #expect(board.runAndCheck(.workflow(command)).error == nil)
+        try board.restart()
+        if continues { board.start(1, stepSupport: .attempts) }
+        board.complete(1)
+        try board.restart()
+        #expect(try values(of: successor()) == names.indices.map { "\($0)" })
+    }
+
     @Test mutating func `an unread signal keeps its post when its job continues`() throws {
         begin()
         board.add(1, .wait("a"))

@@ -25,7 +25,8 @@ extension Model {
         let item: Item
         let board: String
         var lines: [Line] = []
-        var hasLostOldest = false
+        /// The serial of the last line that had to make room.
+        var lostThrough = 0
         var changedAt = 0
         /// By fence: how many values each claim has emitted.
         var emitted: [UInt64: Int] = [:]
@@ -46,10 +47,7 @@ extension Model {
         var bytes: Int { lineBytes + (item.state == .complete ? StateCost.output + board.utf8.count : 0) }
 
         func trim(to most: Int) {
-            while lineBytes > most {
-                lines.removeFirst()
-                hasLostOldest = true
-            }
+            while lineBytes > most { lostThrough = lines.removeFirst().serial }
         }
 
         func finishOutsideSteps() {
@@ -92,7 +90,10 @@ extension Model {
             output.lines.append(line)
             if line.topic != OutputEntry.logTopic { output.drafts.append(line) }
         }
-        if want.isFinal { output.finishOutsideSteps() }
+        if want.isFinal {
+            output.finishOutsideSteps()
+            for mark in item.run.entries where mark.emittedFrom != nil && mark.value.count > 2 { mark.value = Array("{}".utf8) }
+        }
         keep(output)
     }
 
@@ -150,6 +151,9 @@ extension Model {
         let repeated = output.lines.filter { line in
             line.kind == .value && line.topic != OutputEntry.logTopic && line.serial >= output.roundStart
                 && (line.step == nil ? line.serial >= outside : entries.contains { $0.name == line.step })
+        }
+        if output.lostThrough > output.roundStart, output.lines.last?.kind != .dropped {
+            output.lines.append(Line(kind: .dropped, serial: nextSerial()))
         }
         void(repeated, in: output, by: .voidByRestore)
         if startsOver { output.roundStart = nextSerial() }
@@ -213,7 +217,7 @@ extension Model {
             var lines = (output?.lines ?? []).filter { $0.kind == .dropped || topic ?? $0.topic == $0.topic }
             // The machine no longer knows which of the jobs that ended early have had output.
             let isUnsure = output == nil && item.state == .complete && reached.contains(.outputGivenUp) && !entries.isEmpty
-            if output?.hasLostOldest == true || item.run.seventh.hasLostOutput || isUnsure {
+            if output?.lostThrough ?? 0 > 0 || item.run.seventh.hasLostOutput || isUnsure {
                 lines.insert(Line(kind: .dropped), at: 0)
             }
             let seen = entries.map {

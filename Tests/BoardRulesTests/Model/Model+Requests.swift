@@ -23,6 +23,7 @@ extension Model {
         var state = RequestStatus.State.pending
         var value: [UInt8] = []
         var closedAt = 0
+        var closedOn: Int64 = 0
 
         init(_ key: RequestKey, content: [String], to item: Item) {
             self.key = key
@@ -48,7 +49,8 @@ extension Model {
             case .post(let job): job.key ?? job.name
             }
         let content = [recipient, want.name, "\(want.value)"]
-        if let earlier = request(want.request, on: want.board) {
+        // These tests have no archive, so a request outlasts its job only for a minute.
+        if let earlier = request(want.request, on: want.board), earlier.item.goneAs == nil || now - earlier.closedOn < 60_000 {
             try require(earlier.content == content, else: .duplicate, by: .otherRequest)
             note(.repeatedRequest)
             let item = earlier.item
@@ -70,7 +72,9 @@ extension Model {
             item.run.seventh.startingSignals = 1
         }
         try admit(signal, to: item)
-        if let id = want.request { requests.append(Request(RequestKey(board: want.board, id: id), content: content, to: item)) }
+        if let key = want.request.map({ RequestKey(board: want.board, id: $0) }) {
+            requests = requests.filter { $0.key != key } + [Request(key, content: content, to: item)]
+        }
         deliver(signal, to: item)
         return want.post.map { _ in [Answer(id: item.id, state: item.state, isDuplicate: !signal.hasStartedJob)] }
     }
@@ -83,6 +87,7 @@ extension Model {
         request.state = state
         request.value = value
         request.closedAt = nextSerial()
+        request.closedOn = now
         while closedRequests.reduce(0, { $0 + $1.bytes }) > limits.answersBytes {
             note(.answerForgotten)
             let loser = Self.loser(among: closedRequests) { ($0.key.board, $0.bytes, $0.closedAt) }

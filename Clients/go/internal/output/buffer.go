@@ -39,7 +39,13 @@ type Buffer struct {
 }
 
 // NewBuffer takes the counts of the values that earlier runs have emitted for good.
-func NewBuffer(counts map[string]int64) *Buffer { return &Buffer{counts: counts} }
+func NewBuffer(counts map[string]int64) *Buffer {
+	if len(counts) > 0 {
+		// Finalize must reach the cluster even if this run has skipped all its values.
+		return &Buffer{counts: counts, wantedFinal: -1, final: -1}
+	}
+	return &Buffer{counts: counts}
+}
 
 func (b *Buffer) end() int64 { return b.first + int64(len(b.queue)) }
 
@@ -112,8 +118,12 @@ func (b *Buffer) Flush() (isDone func() bool) {
 	return func() bool { return b.settled >= end }
 }
 
-// Finalize is Flush for making the values with a series final.
+// Finalize is Flush for making the values with a series final. The counts start again.
 func (b *Buffer) Finalize() (isDone func() bool) {
+	clear(b.counts)
+	for i := range b.queue {
+		b.queue[i].Series = ""
+	}
 	end := b.counted
 	b.wantedFinal = end
 	return func() bool { return b.final >= end }

@@ -24,6 +24,10 @@ type outputCounts struct {
 	bytes          int
 }
 
+func noOutputCounts() outputCounts {
+	return outputCounts{final: map[string]int64{}, emitted: map[string]int64{}, bytes: len("{}")}
+}
+
 func countSize(series string) int { return len(jsontext.Must(series)) + countBytes }
 
 func (c *Core) counts() *outputCounts {
@@ -31,7 +35,7 @@ func (c *Core) counts() *outputCounts {
 	if o.final != nil {
 		return o
 	}
-	*o = outputCounts{final: map[string]int64{}, emitted: map[string]int64{}, bytes: len("{}")}
+	*o = noOutputCounts()
 	for _, step := range slices.Backward(c.claim.Steps) {
 		if strings.HasPrefix(step.Name, outputMark) && step.State == "done" {
 			var final map[string]int64
@@ -65,6 +69,12 @@ func (c *Core) CountOutput(series string) (isNew, hasRoom bool) {
 	}
 	return isNew, true
 }
+
+// HasCountedOutput reports whether the job has values from outside steps since its last checkpoint.
+func (c *Core) HasCountedOutput() bool { return len(c.output.final)+len(c.output.emitted) > 0 }
+
+// RestartOutputCounts is for a checkpoint, since the next run won't pass the code before it.
+func (c *Core) RestartOutputCounts() { c.output = noOutputCounts() }
 
 // keepRoomForOutputMark counts the mark that will follow the next record.
 func (j *journal) keepRoomForOutputMark(size int) {

@@ -225,11 +225,8 @@ func (e *Ending) Returning(unread []replay.Step) *Ending {
 	}
 	refused := *e
 	refused.keptSignals = len(e.abandoned)
-	for part := range slices.Chunk(names, replay.MaxStepsAtOnce) {
-		body := About(e.Job, "record").Strings("unread", part).End()
-		e = &Ending{Job: e.Job, Action: "record", Body: body, Then: e, Otherwise: &refused, returnsSignals: true}
-	}
-	return e
+	body := About(e.Job, "record").Strings("unread", names).End()
+	return &Ending{Job: e.Job, Action: "record", Body: body, Then: e, Otherwise: &refused, returnsSignals: true}
 }
 
 // WarnOfSignals is for a consume that has succeeded. lost is the cluster's count, without the signals that go to a successor.
@@ -251,7 +248,7 @@ func (e *Ending) WarnOfSignals(lost int, log *slog.Logger) {
 // Continuing takes the waits whose signals go back to the inbox.
 func Continuing(job *Job, details json.RawMessage, unread []replay.Step) *Ending {
 	var names [][]byte
-	for _, step := range unread[:min(len(unread), replay.MaxStepsAtOnce)] {
+	for _, step := range unread {
 		names = append(names, jsontext.Must(step.Name))
 	}
 	body := About(job, "continue").Raw("details", details).Array("unread", names)

@@ -89,7 +89,7 @@ class Continue(Ending):
     _fits_finish = False
 
     def __init__(self, claim: Job, details: bytes | None, unread: list[str]) -> None:
-        fields = {"unread": unread[:MAX_AT_ONCE] or None} | _error_fields(claim)
+        fields = {"unread": unread or None} | _error_fields(claim)
         super().__init__(claim, "continue", fields, {"details": details})
 
     def _is_refused_by(self, error: JobboardError) -> bool:
@@ -136,8 +136,7 @@ def record_handled(cluster: Cluster, job: Job, names: list[str]) -> Call[Any]:
 
 def record_unread(cluster: Cluster, job: Job, names: list[str]) -> Call[None]:
     """Ends these waits, and puts their signals back into the inbox."""
-    for first in range(0, len(names), MAX_AT_ONCE):
-        yield from _record(cluster, job, [], wants_job=False, unread=names[first : first + MAX_AT_ONCE])
+    yield from _record(cluster, job, [], wants_job=False, unread=names)
 
 
 def wind_up(

@@ -31,6 +31,10 @@ class Emitted:
         self._bytes = 2 + sum(map(_size_of, self.counts))
         self._before_mark: set[str] | None = None
 
+    def start_again(self) -> None:
+        """At a checkpoint, since the next run won't pass the code before it."""
+        self.counts, self._to_skip, self._bytes = {}, {}, 2
+
     def count(self, topic: str) -> str | None:
         """For the task's own thread, or a coroutine. Returns the value's series, or None if it must be skipped."""
         if self._to_skip.get(topic):

@@ -116,10 +116,16 @@ class Output:
 
     def finalize(self) -> None:
         """Before a checkpoint, from which the next run goes on without emitting these values again."""
-        if self.has_open_values:
-            self.flush()
-            self.has_open_values, self._wants_final = False, True
-            self.flush()
+        if not self._emitted.counts:
+            return
+        self.flush()
+        with self._lock:
+            self._emitted.start_again()
+            # Another thread may have emitted meanwhile.
+            self._buffer = deque(value._replace(counted=None) for value in self._buffer)
+            self._counts, self._wants_final = {}, True
+            self.has_open_values = self._is_unmarked = self._has_new_counts = False
+        self.flush()
 
     def end(self) -> None:
         """Before the claim ends. What a leftover thread emits later is dropped."""

@@ -301,8 +301,7 @@ class Context:
         self._state.check_transaction("the checkpoint", "save it after the atomic() block")
         # Only a retry would get the changed keys.
         values.refuse_changed_keys(value, values.encode(value, "the checkpoint"), "the checkpoint")
-        if self._state.output is not None:
-            self._state.output.finalize()
+        emitting.before_checkpoint(self._state, self._workflow if self._is_workflow else None)
         self._state.checkpoint.save(VALUE, copied(value, "the checkpoint"))
 
     async def asave_checkpoint(self, value: Any) -> None:

@@ -22,6 +22,12 @@ def _step_of(workflow: Workflow | None) -> RunningStep | None:
     return steps[-1] if is_helper and threading.current_thread() not in workflow.suspender.branches.threads else None
 
 
+def before_checkpoint(state: RunState, workflow: Workflow | None) -> None:
+    """The next run goes on from here. But after a checkpoint inside a step, it repeats the code before that step."""
+    if state.output is not None and _step_of(workflow) is None:
+        state.output.finalize()
+
+
 def emit(state: RunState, workflow: Workflow | None, topic: str, text: bytes) -> None:
     if state.is_check or state.is_lost:
         return

@@ -150,8 +150,12 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
 
   emit(value: Emitted): void {
     if (this.ending || this.isForgotten || this.#doubt === "lost") return;
+    this.openOutput().add(value);
+  }
+
+  openOutput(): OutputBuffer {
     this.output ??= new OutputBuffer(this.#worker.outlet, this.job);
-    this.output.add(value);
+    return this.output;
   }
 
   progressed(): void {

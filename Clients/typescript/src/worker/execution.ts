@@ -158,7 +158,9 @@ export class Execution implements Host {
   }
 
   finalizeOutput(): Promise<void> | undefined {
-    return this.#observer.output?.finalize();
+    // After a checkpoint inside a step, the next run repeats the code before that step.
+    if (this.#steps?.steps.caller?.step || !this.#steps?.replay.restartCounts()) return undefined;
+    return this.#observer.openOutput?.().finalize();
   }
 
   throughStepMiddleware(name: string, number: number, start: () => Promise<unknown>): Promise<unknown> | undefined {

@@ -28,6 +28,7 @@ export interface Observer {
   readonly claimedAt: number;
   /** Set once the run has emitted something. */
   readonly output?: OutputBuffer | undefined;
+  openOutput?(): OutputBuffer;
   emit(value: Emitted): void;
   /** Makes this claim the job's last. If it rejects, the handler must not start, and the run has its ending. */
   markLast(host: Host): Promise<void>;

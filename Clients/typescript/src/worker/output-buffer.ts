@@ -36,8 +36,8 @@ export class OutputBuffer {
   /** The same by topic, for those outside steps, and with those of earlier runs. */
   readonly #counts: Map<string, number>;
   #hasNewCounts = false;
-  /** Values were emitted outside steps since the last `finalize`. */
-  #needsFinal = false;
+  /** The job has emitted values outside steps since the last `finalize`. */
+  #needsFinal: boolean;
   #isSending = false;
   readonly #claimOver = new AbortController();
 
@@ -45,6 +45,7 @@ export class OutputBuffer {
     this.#outlet = outlet;
     this.#job = job;
     this.#counts = emittedBefore(job.steps);
+    this.#needsFinal = this.#counts.size > 0;
   }
 
   add(value: Emitted): void {
@@ -88,6 +89,7 @@ export class OutputBuffer {
       if (value) values++;
       if (value?.count !== undefined) this.#counts.set(value.topic, value.count);
       this.#hasNewCounts ||= value?.count !== undefined;
+      if (isFinal) this.#counts.clear();
       if (isFinal && endsAtFinal) break;
     }
     this.#taken += values;

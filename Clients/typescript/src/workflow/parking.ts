@@ -106,16 +106,14 @@ export class Parking {
   /** Puts the signals that the handler hasn't got back into the inbox, from where a successor can get them. */
   async #returnUnread(): Promise<void> {
     const { steps, unreadAtEnd: waits } = this.#replay.journal;
-    while (waits.length > 0) {
-      const batch = waits.splice(0, MAX_AT_ONCE);
-      try {
-        await this.#host.write("record", members({ unread: batch.map(({ name }) => name) }));
-      } catch {
-        // A cluster of format 6 refuses it. Otherwise the claim is over.
-        return;
-      }
-      for (const wait of batch) steps.set(wait.name, { ...wait, state: "reopened" });
+    if (waits.length === 0) return;
+    try {
+      await this.#host.write("record", members({ unread: waits.map(({ name }) => name) }));
+    } catch {
+      // A cluster of format 6 refuses it. Otherwise the claim is over.
+      return;
     }
+    for (const wait of waits) steps.set(wait.name, { ...wait, state: "reopened" });
   }
 
   /** A failed attempt counts, even if the job isn't suspended for it. */

@@ -217,9 +217,7 @@ extension JobLoop {
                 try await record(request, of: job, suspendingFor: number == plan.requests.count - 1 ? plan.wait : nil)
             }
         case .continueWith(let details, let unread):
-            let names = Array(unread.prefix(BoardLimits().stepsAtOnce))
-            let command = WorkflowCommand.continueWith(
-                credential(of: job), details: details, unread: names, recordsErrors: true)
+            let command = WorkflowCommand.continueWith(credential(of: job), details: details, unread: unread, recordsErrors: true)
             if let refusal = await attempt(command) { throw refusal }
         case .held(let reason):
             var request = request([], of: job)

@@ -25,8 +25,10 @@ package struct EmitRequest: Sendable, Equatable {
     package var values: [Value]
     /// JSON that says how much the run has emitted outside steps. It becomes a mark with the job's next step.
     package var counts: [UInt8]?
-    /// What the run has emitted outside steps is final without a step, since the next run won't emit it again.
+    /// What the job has emitted outside steps is final and no longer counted, since the next run won't emit it again.
     package var isFinal = false
+    /// The leader sets it if the cluster's memory limit is too small for the usual budgets of output and answers.
+    package var memoryLimit: UInt64?
 
     package init(_ claim: ClaimCredential, first: UInt64, values: [Value], counts: [UInt8]? = nil, isFinal: Bool = false) {
         self.claim = claim

@@ -12,6 +12,8 @@ package struct SignalRequest: Sendable, Equatable {
     package var value: [UInt8]
     /// The id under which the answer is kept; nil if none is wanted.
     package var request: String?
+    /// As in `EmitRequest`.
+    package var memoryLimit: UInt64?
 
     package init(board: String, to recipient: Recipient, name: String, value: [UInt8], request: String? = nil) {
         self.board = board

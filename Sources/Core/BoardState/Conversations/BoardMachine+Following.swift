@@ -23,7 +23,7 @@ extension BoardMachine {
         let key = JobKey(board: query.board, id: query.job)
         var page = OutputPage(entries: [], cursor: query.after)
         var output = if let slot { conversations.outputs[slots[slot].position] } else { conversations.output(ofEnded: key) }
-        if let kept = output, let end = kept.endedOn, isDeleted(kept.job, since: end, at: time) { output = nil }
+        if let kept = output, isDeleted(kept, at: time) { output = nil }
         if let output {
             guard read(output, query, into: &page) else { return page }
         } else {
@@ -84,21 +84,30 @@ extension BoardMachine {
 
     /// Nil also if it was deleted with its job.
     func request(_ key: RequestKey, at time: JobTimestamp) -> KeptRequest? {
-        conversations.requests[key].flatMap {
-            $0.state == .pending || !isDeleted($0.job, since: $0.closedOn, at: time) ? $0 : nil
-        }
+        conversations.requests[key].flatMap { isDeleted($0, at: time) ? nil : $0 }
     }
 
     // MARK: Deleting
 
-    /// Whether a setting, or a purge of all complete jobs, has deleted a job that has left memory.
-    private func isDeleted(_ job: JobLink, since end: JobTimestamp, at time: JobTimestamp, grace: Int64 = graceMilliseconds)
+    private func isDeleted(_ output: JobOutput, at time: JobTimestamp, grace: Int64 = graceMilliseconds) -> Bool {
+        output.endedOn.map { isDeleted(output.job, since: ($0, output.endedAt), at: time, grace: grace) } ?? false
+    }
+
+    private func isDeleted(_ request: KeptRequest, at time: JobTimestamp, grace: Int64 = graceMilliseconds) -> Bool {
+        request.state != .pending && isDeleted(request.job, since: (request.closedOn, request.closedAt), at: time, grace: grace)
+    }
+
+    /// Whether a job has left memory, and the archive doesn't serve the jobs that ended then. No purge could find it any more, so
+    /// nothing of it may stay.
+    private func isDeleted(_ job: JobLink, since end: (time: JobTimestamp, position: UInt64), at time: JobTimestamp, grace: Int64)
         -> Bool
     {
         guard slot(of: job) == nil else { return false }
         let settings = currentSettings(of: job.board)
-        let age = (settings.keepsNoCompleteJobs ? 0 : settings.completeMilliseconds).map { max(grace, Int64(clamping: $0)) }
-        return end.milliseconds <= deletions.floor(of: job.board) || max(now, time).milliseconds - end.milliseconds >= age ?? .max
+        let isStored = !settings.keepsNoCompleteJobs && archive[.finished].map { $0.isKept && $0.keeps(end.position) } == true
+        let age = (isStored ? settings.completeMilliseconds : 0).map { max(grace, Int64(clamping: $0)) }
+        return end.time.milliseconds <= deletions.floor(of: job.board)
+            || max(now, time).milliseconds - end.time.milliseconds >= age ?? .max
     }
 
     /// For an erasure: removes what is only hidden so far.
@@ -106,10 +115,10 @@ extension BoardMachine {
         var positions: [UInt64] = []
         var keys: [RequestKey] = []
         conversations.outputs.forEach { position, output in
-            if let end = output.endedOn, isDeleted(output.job, since: end, at: now, grace: 0) { positions.append(position) }
+            if isDeleted(output, at: now, grace: 0) { positions.append(position) }
         }
         conversations.requests.forEach { key, request in
-            if request.state != .pending, isDeleted(request.job, since: request.closedOn, at: now, grace: 0) { keys.append(key) }
+            if isDeleted(request, at: now, grace: 0) { keys.append(key) }
         }
         for position in positions { _ = conversations.takeOutput(at: position) }
         for key in keys { _ = conversations.takeRequest(key) }

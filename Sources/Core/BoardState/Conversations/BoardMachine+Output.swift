@@ -81,8 +81,26 @@ extension BoardMachine {
             if !isSameStep || previous?.topic.hasSameBytes(as: value.topic) != true { output.noteDraft(entry) }
             previous = entry
         }
-        if want.isFinal { output.finishValuesOutsideSteps() }
+        if want.isFinal {
+            output.finishValuesOutsideSteps()
+            clearMarksOfOutput(in: slot)
+        }
         store(output)
+        if let memory = want.memoryLimit { fitConversations(into: memory) }
+    }
+
+    /// The next run won't pass the code that these marks count, so it would skip new values for them.
+    private mutating func clearMarksOfOutput(in slot: Slot) {
+        let none = Array("{}".utf8)
+        let steps = slots[slot].steps
+        let marks = steps.indices.filter { steps[$0].value.count > none.count && steps[$0].emittedFrom != nil }
+        if !marks.isEmpty { changeWorkflow(of: slot) { values in for offset in marks { values.steps[offset].value = none } } }
+    }
+
+    /// On small machines, output takes a quarter of the memory limit beside it, and answers an eighth.
+    mutating func fitConversations(into memoryLimit: UInt64) {
+        conversations.trimOutput(to: Int(memoryLimit / 4))
+        conversations.trimAnswers(to: Int(memoryLimit / 8))
     }
 
     /// By the step's name. They are counted once for a batch, whose values may all be of different steps.
@@ -175,6 +193,10 @@ extension BoardMachine {
             else { continue }
             drafts.append(JobOutput.Draft(topic: entry.topic, step: entry.step, from: from))
         }
+        // A follower may hold values that have since made room, whose topics and steps are unknown here.
+        if output.droppedThrough > output.continuedAfter, !output.entries.endsWithGap {
+            output.entries.append(OutputEntry(.dropped, position: conversations.nextPosition()))
+        }
         for draft in drafts { void(draft, in: &output) }
         // Otherwise each further replace would read and void the same values again.
         if areAll { output.continuedAfter = conversations.counters.last }
@@ -198,6 +220,7 @@ extension BoardMachine {
         output.droppedThrough = old?.droppedThrough ?? 0
         output.endedOn = now
         output.successor = successor
+        output.endedAt = slots[slot].lastEvent
         store(output)
     }
 }

@@ -40,6 +40,7 @@ extension BoardMachine {
             _ = conversations.takeRequest(RequestKey(board: want.board, id: id))
             conversations.insert(KeptRequest(id, to: link(to: slot), content: want.content))
         }
+        if let memory = want.memoryLimit { fitConversations(into: memory) }
         let changed = deliver(signal, to: slot, wait: wait, into: &events)
         return want.post == nil ? .changed(changed) : .other(.posted([job(in: slot).withoutSteps], duplicates: [known != nil]))
     }
@@ -55,6 +56,7 @@ extension BoardMachine {
         request.state = state
         request.value = value
         request.closedOn = now
+        request.closedAt = lastPosition
         request.stamp = conversations.nextPosition()
         conversations.insert(request)
         conversations.newAnswers.append(key)

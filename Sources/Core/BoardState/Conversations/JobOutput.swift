@@ -24,6 +24,8 @@ package struct JobOutput: Sendable, Equatable {
     package var droppedThrough: UInt64 = 0
     /// When the job was consumed. The other fields below then mean nothing.
     package var endedOn: JobTimestamp?
+    /// The position of its CONSUMED event.
+    package var endedAt: UInt64 = 0
     package var successor: JobID?
 
     /// The claim that has emitted last, and the number of its values.
@@ -65,8 +67,9 @@ package struct KeptRequest: Sendable, Equatable {
     /// Never `trashed`, which follows from the job.
     package var state = RequestStatus.State.pending
     package var value: [UInt8] = []
-    /// When it was closed, and its place in the order of forgetting.
+    /// When it was closed, the position of the last event then, and its place in the order of forgetting.
     package var closedOn = JobTimestamp(milliseconds: 0)
+    package var closedAt: UInt64 = 0
     package var stamp: UInt64 = 0
 
     package init(_ id: String, to job: JobLink, content: UInt64) {

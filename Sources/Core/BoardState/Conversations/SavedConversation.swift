@@ -114,6 +114,7 @@ extension Mixer {
         case .output(let output):
             combine(output.job)
             combine(output.endedOn)
+            combine(output.endedAt)
             if let id = output.successor { combine(id) }
             combine(output.counts)
             let numbers = [
@@ -138,7 +139,7 @@ extension Mixer {
             combine(request.id)
             combine(request.value)
             combine(request.closedOn)
-            for number in [request.content, request.stamp, UInt64(request.state.rawValue)] { combine(number) }
+            for number in [request.content, request.closedAt, request.stamp, UInt64(request.state.rawValue)] { combine(number) }
         }
     }
 }

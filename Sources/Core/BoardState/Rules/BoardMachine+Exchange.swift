@@ -169,7 +169,8 @@ extension Command {
         if case .claimNext(let want) = self { return 6 * want.namesEffort }
         if case .workflow(.continueWith(_, _, let unread, _)) = self { return 64 * unread.count }
         guard case .workflow(.record(let want)) = self else { return 0 }
-        return 64 * (want.steps.count + (want.wait?.names.count ?? 0) + want.unhandled.count + want.handled.count)
+        let marks = want.unhandled.count + want.handled.count + want.unread.count
+        return 64 * (want.steps.count + (want.wait?.names.count ?? 0) + marks)
     }
 }
 

@@ -10,7 +10,7 @@ extension BoardRestorer {
         guard let values = job.workflow?.values else { return try require(!isAside, "\(job.id) is set aside without steps") }
         try require(machine.format.has(.workflows), "\(job.id) is of a later format")
         // Signals that have come back to the inbox count beside their steps.
-        let returned = machine.format.has(.conversations) ? min(values.inbox.count, limits.stepsAtOnce) : 0
+        let returned = machine.format.has(.conversations) ? min(values.inbox.count, values.steps.count) : 0
         // A new job gets its first signal, and a successor its copy of the post, whatever their sizes.
         let first = values.inbox.first.flatMap { $0.origin.hasStartedJob ? $0.byteCount : nil }
         let unchecked = (first ?? 0) + (values.lastPost?.templateBytes ?? 0)

@@ -50,7 +50,7 @@ extension CommandValidator {
     func checkConversation(in want: StepRequest) throws(JobboardError) {
         let isAlone = want.steps.isEmpty && want.wait == nil && want.hold == nil
         try Self.demand(want.unread.isEmpty || isAlone, "unread can't be combined with steps, suspend or hold")
-        try check(stepNames: want.unread, "unread")
+        try check(stepNames: want.unread, "unread", atMost: limits.steps)
         for step in want.steps {
             guard let answer = step.answer else { continue }
             try check(request: answer.request)
@@ -68,6 +68,8 @@ extension DataFormat {
         case .send(let want): try require(.conversations, for: want.request == nil ? "a post with a signal" : "asking a job")
         case .record(let want) where want.hasConversation:
             try require(.conversations, for: want.unread.isEmpty ? "answering a request" : "unread")
+        case .continueWith(_, _, let unread, _) where unread.count > BoardLimits().stepsAtOnce:
+            try require(.conversations, for: "continuing with over \(BoardLimits().stepsAtOnce) unread waits")
         default: break
         }
     }

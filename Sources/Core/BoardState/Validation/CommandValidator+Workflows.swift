@@ -17,7 +17,7 @@ extension CommandValidator {
         case .continueWith(let claim, let details, let unread, _):
             try check(claim)
             try check(json: details, "the details")
-            try check(stepNames: unread, "unread")
+            try check(stepNames: unread, "unread", atMost: limits.steps)
         case .atMostOnce(let claim, let lease, let progress, let checkpoint):
             try check(Command.extend(claim, leaseMilliseconds: lease, progress: progress, checkpoint: checkpoint))
         case .windUp(let claim, let steps, let hasEnded, let result):
@@ -32,8 +32,9 @@ extension CommandValidator {
         }
     }
 
-    func check(stepNames names: [String], _ what: String) throws(JobboardError) {
-        try Self.demand(names.count <= limits.stepsAtOnce, "\(what) can name at most \(limits.stepsAtOnce) steps")
+    func check(stepNames names: [String], _ what: String, atMost: Int? = nil) throws(JobboardError) {
+        let most = atMost ?? limits.stepsAtOnce
+        try Self.demand(names.count <= most, "\(what) can name at most \(most) steps")
         for name in names { try check(name, "a step's name") }
     }
 

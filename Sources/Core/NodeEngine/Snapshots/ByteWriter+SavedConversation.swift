@@ -22,6 +22,7 @@ extension ByteWriter {
             u8(request.state.rawValue)
             byteString(request.value)
             timestamp(request.closedOn)
+            varint(request.closedAt)
             varint(request.stamp)
         }
     }
@@ -33,6 +34,7 @@ extension ByteWriter {
         if let id = output.successor { jobID(id) }
         let numbers = [
             output.stamp, output.droppedThrough, output.fence, output.count, output.countedFrom, output.continuedAfter,
+            output.endedAt,
         ]
         for number in numbers { varint(number) }
         signedVarint(output.paidAt)
@@ -55,6 +57,7 @@ extension ByteReader {
         request.state = try tag("state of a request")
         request.value = try byteString()
         request.closedOn = try timestamp()
+        request.closedAt = try varint()
         request.stamp = try varint()
         return .request(request)
     }
@@ -70,6 +73,7 @@ extension ByteReader {
         output.count = try varint()
         output.countedFrom = try varint()
         output.continuedAfter = try varint()
+        output.endedAt = try varint()
         output.paidAt = try signedVarint()
         output.counts = try byteString()
         for _ in 0..<(try count(minimumSize: 3, maximum: BoardLimits().outputDrafts)) {

@@ -23,7 +23,7 @@ extension Engine {
         throttleNewWork(for: &write.call.command)
         if case .claimNext(let want) = write.call.command, admitClaim(write, want, waited: waited) { return }
         if write.call.command.isExchange { return takeExchange(write) }
-        if case .workflow = write.call.command { dropOutputIfShortOfRoom(&write.call.command) }
+        if case .workflow = write.call.command { fitConversationToRoom(&write.call.command) }
         let facts = write.call.command.facts
         if refusesForQueueLimit(write, bodyBytes: facts.bodyBytes, waited: waited) { return }
         resolveCompleteParents(of: &write.call.command, facts)

@@ -156,7 +156,7 @@ extension CommandCodec {
             throw WireError("a field for no durations, or for no handled steps")
         }
         for offset in want.steps.indices where flags.has(11) { want.steps[offset].answer = try reader.answer() }
-        if flags.has(12) { want.unread = try decodeNames(&reader) }
+        if flags.has(12) { want.unread = try decodeNames(&reader, atMost: RequestBounds.unreadSteps) }
         guard flags.has(11) == want.steps.contains(where: { $0.answer != nil }), flags.has(12) != want.unread.isEmpty else {
             throw WireError("a field for no answers, or for no unread signals")
         }
@@ -167,7 +167,8 @@ extension CommandCodec {
         let flags = try reader.flags(known: 0b11)
         let claim = try decodeCredential(flags, &reader)
         return .continueWith(
-            claim, details: try reader.byteString(), unread: try decodeNames(&reader), recordsErrors: flags.has(1))
+            claim, details: try reader.byteString(), unread: try decodeNames(&reader, atMost: RequestBounds.unreadSteps),
+            recordsErrors: flags.has(1))
     }
 
     static func decodeWindUp(_ reader: inout ByteReader) throws(WireError) -> WorkflowCommand {
@@ -185,9 +186,9 @@ extension CommandCodec {
         return steps
     }
 
-    private static func decodeNames(_ reader: inout ByteReader) throws(WireError) -> [String] {
+    private static func decodeNames(_ reader: inout ByteReader, atMost: Int = RequestBounds.steps) throws(WireError) -> [String] {
         var names: [String] = []
-        for _ in 0..<(try reader.count(minimumSize: 1, maximum: RequestBounds.steps)) { names.append(try reader.name()) }
+        for _ in 0..<(try reader.count(minimumSize: 1, maximum: atMost)) { names.append(try reader.name()) }
         return names
     }
 

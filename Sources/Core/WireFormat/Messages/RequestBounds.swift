@@ -15,6 +15,7 @@ enum RequestBounds {
     static let emittedValues = 2 * limits.emitValues
     static let claimNames = limits.claimNames
     static let steps = 2 * limits.stepsAtOnce
+    static let unreadSteps = 2 * limits.steps
     /// The maximum length of the cursor of a listing, and of that of a watch, which may follow many parts of a cluster one day.
     static let cursorBytes = 255
     static let watchCursorBytes = 4096
@@ -98,6 +99,9 @@ extension Command {
         if case .workflow(let command) = self, command.longestList > RequestBounds.steps {
             return JobboardError(
                 .invalidArgument, "one request can record or wait for at most \(BoardLimits().stepsAtOnce) steps")
+        }
+        if case .workflow(let command) = self, command.unreadCount > RequestBounds.unreadSteps {
+            return JobboardError(.invalidArgument, "unread can name at most \(BoardLimits().steps) steps")
         }
         if case .workflow(.emit(let want)) = self, want.values.count > RequestBounds.emittedValues {
             return JobboardError(.tooLarge, "one request can emit at most \(BoardLimits().emitValues) values")
@@ -194,10 +198,17 @@ extension WorkflowCommand {
     fileprivate var longestList: Int {
         switch self {
         case .record(let want):
-            max(want.steps.count, want.wait?.names.count ?? 0, want.unhandled.count, want.handled.count, want.unread.count)
-        case .continueWith(_, _, let unread, _): unread.count
+            max(want.steps.count, want.wait?.names.count ?? 0, want.unhandled.count, want.handled.count)
         case .windUp(_, let steps, _, _): steps.count
-        case .signal, .restore, .atMostOnce, .send, .emit: 0
+        case .signal, .restore, .continueWith, .atMostOnce, .send, .emit: 0
+        }
+    }
+
+    fileprivate var unreadCount: Int {
+        switch self {
+        case .record(let want): want.unread.count
+        case .continueWith(_, _, let unread, _): unread.count
+        default: 0
         }
     }
 }

@@ -77,7 +77,7 @@ struct Follower {
     func checkWhole(_ ledger: OutputLedger) throws(Violation) {
         try check(skipped: ledger.items[next...])
         for item in shown.map({ ledger.items[$0.offset] }) where item.fate == .void {
-            guard mayLoseOldest, wasWarned || item.wasReset else { throw Violation("\(who) keeps a value of a failed attempt") }
+            guard mayLoseOldest, wasWarned else { throw Violation("\(who) keeps a value of a failed attempt") }
         }
     }
 }

@@ -15,7 +15,6 @@ struct OutputLedger {
         var fate = Fate.final
         /// It has come again after the cluster had to leave it out.
         var mayBeMissing = false
-        var wasReset = false
 
         /// The turn of a status.
         var turn: UInt64? { value.flatMap { $0.topic == ChatRun.status ? ChatValue.numbers(in: $0.json).last : nil } }
@@ -83,7 +82,6 @@ struct OutputLedger {
                 items[offset].turn.map({ $0 >= marked }) ?? !steps.contains(where: { $0.name == value.step })
             else { continue }
             items[offset].fate = .doomed
-            items[offset].wasReset = true
         }
     }
 

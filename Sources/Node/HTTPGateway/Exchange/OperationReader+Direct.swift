@@ -97,7 +97,7 @@ extension OperationReader {
         case .hold: fields.recording.hold = try cursor.text(Schemas.reason)
         case .first: fields.recording.isRace = try cursor.flag()
         case .unhandled: fields.recording.unhandled = try cursor.array(Schemas.newSteps) { try $0.text(Schemas.name) }
-        case .unread: fields.recording.unread = try cursor.array(Schemas.newSteps) { try $0.text(Schemas.name) }
+        case .unread: fields.recording.unread = try cursor.array(Schemas.allSteps) { try $0.text(Schemas.name) }
         case .details: fields.json = try cursor.json(atMost: Schemas.limits.jsonBytes)
         case .suspend: fields.recording.wait = try wait(&cursor)
         case .childBoard: fields.recording.childBoard = try cursor.text(Schemas.board)

@@ -4,6 +4,7 @@ import WireFormat
 /// The schemas of requests about steps and signals.
 extension Schemas {
     static let newSteps = 0...limits.stepsAtOnce
+    static let allSteps = 0...limits.steps
     static let awaitedSteps = 1...limits.stepsAtOnce
 
     private static let newStep = Schema.named(
@@ -42,14 +43,15 @@ extension Schemas {
         .optional("handled", stepNames, "The steps whose errors the handler had got before it began another step."),
         .optional("hold", reason, "Instead of suspend: ends the claim without a failure, and holds the job for this reason."),
         .optional(
-            "unread", stepNames,
+            "unread", unreadNames,
             "Alone, before a consume: waits whose signals the run has not used. Those go back to the inbox, and all waits end."),
     ]
     private static let stepNames = Schema.array(name, count: newSteps)
+    private static let unreadNames = Schema.array(name, count: allSteps)
 
     static let continuing: [Schema.Field] = [
         .optional("details", json, "The job's details from now on."),
-        .optional("unread", stepNames, "Waits whose signals the run has not used. Those go back to the inbox."),
+        .optional("unread", unreadNames, "Waits whose signals the run has not used. Those go back to the inbox."),
         .optional("strict", .bool, "The run records its steps' errors, so failures and lost claims count from 0 again."),
     ]
     static let continueWith = Schema.object(credential + continuing)
@@ -85,7 +87,7 @@ extension Schemas {
             .optional(
                 "counts", .json(bytes: limits.outputCountsBytes),
                 "How much the run has emitted outside steps. The job's next step gets a mark with this value, for later runs."),
-            .optional("final", .bool, "What the run has emitted outside steps stays valid if the job is claimed again."),
+            .optional("final", .bool, "Before a checkpoint: the values outside steps stay valid, and `counts` start again at 0."),
         ])
 
     static let restoreSteps = Schema.object([

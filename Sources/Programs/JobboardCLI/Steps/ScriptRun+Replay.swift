@@ -48,7 +48,7 @@ extension ScriptRun {
         if let reason = try await obstacleToConsume(claimed: claimed) { return reason }
         var request = StepRequest(credential, steps: [])
         request.recordsErrors = true
-        request.unread = Array((folder?.unreadWaits ?? []).prefix(BoardLimits().stepsAtOnce))
+        request.unread = folder?.unreadWaits ?? []
         guard !isCheck, !request.unread.isEmpty else { return nil }
         do {
             _ = try await repeating { try await client.perform(.record(request)) }

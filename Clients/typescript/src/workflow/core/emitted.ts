@@ -30,6 +30,10 @@ export class EmittedCounts {
     for (const topic of this.#earlier.keys()) this.#bytes += sizeOf(topic);
   }
 
+  get isEmpty(): boolean {
+    return this.#earlier.size + this.#counts.size === 0;
+  }
+
   /** The most that the next mark takes, with its name. */
   get markBytes(): number {
     return PREFIX.length + 5 + this.#bytes;

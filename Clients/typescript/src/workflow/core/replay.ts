@@ -18,7 +18,7 @@ import { newMark } from "./marks.js";
 import { type Plan, Planner } from "./planner.js";
 import { Postponement } from "./postponement.js";
 import { checkedStepName, childFailed, resultOf, timedOut } from "./step-errors.js";
-import { type Continue, isInternal, MAX_AT_ONCE, type NewStep, newStep, type RecordedStep, type Suspend } from "./steps.js";
+import { type Continue, isInternal, type NewStep, newStep, type RecordedStep, type Suspend } from "./steps.js";
 import { suspension } from "./suspension.js";
 import { type Turn, TurnQueue } from "./turn-queue.js";
 import { UnaskedSteps } from "./unrecorded-errors.js";
@@ -77,6 +77,13 @@ export class Replay {
     const count = this.#emitted.next(topic);
     if (count !== undefined) this.journal.reserveEmittedMark(this.#emitted.markBytes);
     return count;
+  }
+
+  /** At a checkpoint, since the next run won't pass the code before it. False if the job has no counts. */
+  restartCounts(): boolean {
+    if (!this.#emitted || this.#emitted.isEmpty) return false;
+    this.#emitted = new EmittedCounts([]);
+    return true;
   }
 
   // Steps with a function
@@ -348,7 +355,7 @@ export class Replay {
   /** The ending of a run that was left at `continueWith`, if it was. A step between two attempts must end first. */
   get continuation(): Continue | undefined {
     if (this.next === undefined || [...this.#waiting].some(({ kind }) => kind === "attempt")) return undefined;
-    const unread = this.journal.unread.map(({ name }) => name).slice(0, MAX_AT_ONCE);
+    const unread = this.journal.unread.map(({ name }) => name);
     return { action: "continue", members: `,"details":${this.next}${members(unread.length > 0 ? { unread } : {})}` };
   }
 

@@ -17,8 +17,6 @@ struct OutputBuffer: Sendable {
     /// The most that `counts` can take as JSON.
     private(set) var countsBytes = 2
     private var hasNewCounts = false
-    /// Whether there are values outside steps since the last call of `finish`.
-    private var hasDrafts = false
     /// The number of values after which a batch must say that they are final.
     private var finalAfter: UInt64?
 
@@ -61,7 +59,6 @@ struct OutputBuffer: Sendable {
                 skips[topic] = left - 1
                 return
             }
-            hasDrafts = true
         }
         values.append(value)
         bytes += value.byteCount
@@ -77,10 +74,13 @@ struct OutputBuffer: Sendable {
         counts[topic] = 0
     }
 
-    /// Makes the values outside steps final.
+    /// Makes the values outside steps final, and starts to count again.
     mutating func finish() {
-        if hasDrafts { finalAfter = total }
-        hasDrafts = false
+        guard !counts.isEmpty else { return }
+        finalAfter = total
+        skips = [:]
+        counts = [:]
+        countsBytes = 2
     }
 
     var isFinishing: Bool { finalAfter != nil }
@@ -107,7 +107,7 @@ struct OutputBuffer: Sendable {
         let value = values.removeFirst()
         bytes -= value.byteCount
         taken += 1
-        if let topic = value.countedTopic {
+        if let topic = value.countedTopic, taken > finalAfter ?? 0 {
             counts[topic, default: 0] += 1
             hasNewCounts = true
         }
@@ -122,17 +122,15 @@ extension OutputBuffer {
         let skips: [String: Int]
         let counts: [String: Int]
         let countsBytes: Int
-        let hasDrafts: Bool
     }
 
     var tally: Tally {
-        get { Tally(taken: taken, skips: skips, counts: counts, countsBytes: countsBytes, hasDrafts: hasDrafts) }
+        get { Tally(taken: taken, skips: skips, counts: counts, countsBytes: countsBytes) }
         set {
             taken = newValue.taken
             skips = newValue.skips
             counts = newValue.counts
             countsBytes = newValue.countsBytes
-            hasDrafts = newValue.hasDrafts
         }
     }
 }

@@ -53,7 +53,7 @@ extension StepStore {
             return nil
         }
         var request = loop.request([], of: job)
-        request.unread = Array(unread.prefix(Replay.limits.stepsAtOnce))
+        request.unread = unread
         if let refusal = await loop.attempt(.record(request)) {
             if refusal.isRetriable { return refusal }
             withReplay { $0.warnOfSignals(takenBy: unread) }
