@@ -191,6 +191,19 @@ import Testing
         #expect(try board.shown(1, after: cursor) == ["dropped"])
     }
 
+    @Test mutating func `a follower that has read beyond a restored backup is told so once`() throws {
+        board.start(1)
+        board.emit(1, "0")
+        let backup = board
+        board.emit(1, "1", first: 1)
+        let cursors = try board.entries(1).map(\.position)
+        board = backup
+        board.machine.conversations.counters.last = 1000
+        board.emit(1, "2", first: 1)
+        #expect(try board.shown(1, after: cursors[0]) == ["2"] && board.shown(1, after: cursors[1]) == ["dropped", "2"])
+        #expect(try board.shown(1, after: board.entries(1, after: cursors[1])[0].position) == ["2"])
+    }
+
     @Test mutating func `a purge deletes the output, so that another job with the id has none`() throws {
         board.start(1)
         board.emit(1, "0")

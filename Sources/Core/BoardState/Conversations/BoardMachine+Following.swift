@@ -16,9 +16,10 @@ extension BoardMachine {
     package func output(_ query: OutputQuery, at time: JobTimestamp) throws(JobboardError) -> OutputPage {
         try format.require(.conversations, for: "following a job")
         let counters = conversations.counters
-        guard query.after <= counters.last, query.limit > 0 else {
-            throw JobboardError(.invalidArgument, "after must be 0 or the position of an entry, and limit at least 1")
+        guard query.after <= counters.last else {
+            throw JobboardError(.invalidArgument, "after must be 0 or the position of an entry")
         }
+        guard query.limit > 0 else { throw JobboardError(.invalidArgument, "limit must be at least 1") }
         let slot = try? find(query.job, on: query.board)
         let key = JobKey(board: query.board, id: query.job)
         var page = OutputPage(entries: [], cursor: query.after)
@@ -53,12 +54,12 @@ extension BoardMachine {
 
     /// Returns whether the page has reached the last entry.
     private func read(_ output: JobOutput, _ query: OutputQuery, into page: inout OutputPage) -> Bool {
-        if output.droppedThrough > query.after {
-            page.entries.append(OutputEntry(.dropped, position: output.droppedThrough))
-            page.cursor = output.droppedThrough
+        let start = output.entries.offset(after: query.after)
+        if let position = output.gap(after: query.after, beforeEntry: start) {
+            page.entries.append(OutputEntry(.dropped, position: position))
+            page.cursor = position
         }
         let topic = query.topic.map { Array($0.utf8) }
-        let start = output.entries.offset(after: query.after)
         var bytes = 0
         for offset in start..<output.entries.count {
             guard offset - start < Self.pageBounds.entries, bytes < Self.pageBounds.bytes, page.entries.count < query.limit else {
@@ -128,5 +129,16 @@ extension BoardMachine {
     mutating func deleteConversations(of slot: Slot) {
         _ = conversations.takeOutput(at: slots[slot].position)
         conversations.delete(link(to: slot).key, before: lastPosition + 1)
+    }
+}
+
+extension JobOutput {
+    /// The position of the `dropped` entry that a follower gets first, if any. `next`: the offset of the entry after its cursor.
+    fileprivate func gap(after cursor: UInt64, beforeEntry next: Int) -> UInt64? {
+        guard cursor > droppedThrough else { return cursor < droppedThrough ? droppedThrough : nil }
+        guard next == 0 || entries.position(at: next - 1) != cursor else { return nil }
+        // It has read entries that a restored backup lacks, so nothing will void them.
+        guard next < entries.count else { return endedOn == nil ? nil : cursor }
+        return entries.position(at: next) - 1 > cursor ? entries.position(at: next) - 1 : nil
     }
 }

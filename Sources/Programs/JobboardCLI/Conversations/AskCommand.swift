@@ -50,7 +50,7 @@ struct AskCommand: AsyncParsableCommand, JobCommand {
     func run() async throws {
         try RunFolder.requireStep(for: "ask")
         let request: String = idempotency.key ?? "\(JobID.random())"
-        let resuming = "to resume, ask again with --idempotency-key \(ShellWord.quoted(request))"
+        let resuming = "to resume, repeat this command with --idempotency-key \(ShellWord.quoted(request))"
         do {
             let answer = try await ask(request)
             try ScriptRun.print(json: answer.isEmpty ? Array("null".utf8) : answer)
@@ -61,7 +61,7 @@ struct AskCommand: AsyncParsableCommand, JobCommand {
         } catch let error as RequestTimedOut {
             throw CommandFailure(.nothingToClaim, code: "not_answered", "job \(error.job) has not answered yet; \(resuming)")
         } catch var error as JobboardError where error.isRetriable || error.outcome != .notApplied {
-            error.message += "; \(resuming)"
+            error.message += error.code == .notFound ? "; its job may have been purged" : "; \(resuming)"
             throw error
         }
     }
