@@ -117,10 +117,17 @@ class Conversations(Evidence):
             # New work in another branch or in changed code ends a replay early, and a step that is never asked for prolongs it.
             is_judged = not (place.is_in_branch or self.plan.change)
             if _token(line) not in counts:
-                if self.is_whole(line) and (place.steps or (is_judged and not earlier)):
+                if self.is_whole(line) and (place.steps or (is_judged and not earlier and not self.has_loser(line))):
                     yield Violation(9, "silent", f"the log lacks {_token(line)}, which is no replay")
             elif is_judged and not place.steps and any(self.has_gone_on(each, line) for each in earlier):
                 yield Violation(9, "replayed", f"the log has {_token(line)}, although an earlier run had gone on from there")
+
+    def has_loser(self, line: Json) -> bool:
+        """Whether its run has a wait of a native race still open, which to the library is a parallel branch."""
+        before = self.record.ledger[: self.record.ledger.index(line)]
+        own = [each for each in before if each["event"] in ("asked", "saw") and self.runs.of(each) is self.runs.of(line)]
+        open_waits = {each["at"] for each in own} - {each["at"] for each in own if each["event"] == "saw"}
+        return any((race := self.places[at].member_of) and self.places[race].given["do"] == "race" for at in open_waits)
 
     def has_gone_on(self, earlier: Json, later: Json) -> bool:
         """Whether the later run has surely got a step or an attempt that the earlier one has recorded after that line."""

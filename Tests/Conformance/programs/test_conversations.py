@@ -51,6 +51,18 @@ def test_only_a_replay_logs_nothing():
     assert Story(step(emits=True)).emitted().logged().logged().verdict == {"law 9 doubled"}
 
 
+def test_a_line_may_be_missing_only_while_a_native_race_has_a_loser():
+    def verdict(*ended):
+        race = {"do": "race", "waits": [sleep(1), sleep(1)], "sides": [[], []]}
+        story = Story(race, sleep(1, emits=True)).line("asked", "p.0.w.0").line("asked", "p.0.w.1")
+        for at in ended:
+            story.saw("slept", at)
+        return story.line("emitted", "p.1.e").resume().verdict
+
+    assert verdict("p.0.w.0") == set()
+    assert verdict("p.0.w.0", "p.0.w.1") == {"law 9 silent"}
+
+
 def test_a_suspended_job_keeps_its_last_progress():
     def story(found):
         story = Story(sleep(1, emits=True), sleep(1)).line("began", "p").emitted().logged().line("asked")
