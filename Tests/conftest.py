@@ -19,17 +19,18 @@ SETTINGS["election_timeout_ms"] = 3000
 
 def pytest_addoption(parser):
     parser.addoption("--slice", default="1/1", metavar="K/N", help="of the selected tests, every Nth, starting with the Kth")
-    parser.addoption("--eighth", type=int, choices=range(1, 9), help="run the long tests of only every eighth file")
+    parser.addoption("--rotation", metavar="K/N", help="run the long tests of only every Nth file, starting with the Kth")
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
     number, count = map(int, config.getoption("slice").split("/"))
     items[:] = items[number - 1 :: count]
-    if eighth := config.getoption("eighth"):
+    if rotation := config.getoption("rotation"):
+        number, count = map(int, rotation.split("/"))
         # By files, since their tests share nodes. That the releases' clusters open whole is checked on every change.
         long = {item for item in items if item.get_closest_marker("long") and not item.name.endswith(_ALWAYS)}
-        chosen = sorted({item.path for item in long})[eighth - 1 :: 8]
+        chosen = sorted({item.path for item in long})[number - 1 :: count]
         items[:] = [item for item in items if item not in long or item.path in chosen]
 
 

@@ -41,6 +41,7 @@ def through_the_loss_of_a_leader(start, cluster, lose):
     assert [each["position"] for each in watched.result(TIMEOUT)] == [each["position"] for each in board.events()[:count]]
 
 
+@pytest.mark.long
 @together
 def test_a_killed_leader(start, trio):
     yield from through_the_loss_of_a_leader(start, trio, trio.kill)

@@ -11,6 +11,8 @@ from Harness.backups import Board
 from jobboard._nodes import wait_for
 from terminal import on_terminal
 
+pytestmark = pytest.mark.long
+
 NAME = "it's"
 FILTER = f'name="{NAME}"'
 POST = ["post", NAME, "-o", "id"]

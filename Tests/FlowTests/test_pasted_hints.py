@@ -19,7 +19,7 @@ NAMES = [
     "-\u202e'%s\\n\u00a0\u2028$(touch x)!",
 ]
 
-pytestmark = pytest.mark.parametrize("shell", ["sh", "bash"])
+pytestmark = [pytest.mark.long, pytest.mark.parametrize("shell", ["sh", "bash"])]
 
 
 @pytest.fixture

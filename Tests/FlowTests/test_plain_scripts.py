@@ -12,6 +12,8 @@ from test_result_commands import post, show
 from test_script_rules import check, until
 from test_step_commands import awaited, on_path, working
 
+pytestmark = pytest.mark.long
+
 MAIL = 'jobboard post mail --board "$JOBBOARD_BOARD.mail"'
 
 

@@ -8,7 +8,7 @@ from test_script_rules import check, quick, steps, until  # noqa: F401
 from test_step_commands import awaited, working
 from test_step_paths import ECHO, text
 
-pytestmark = pytest.mark.usefixtures("quick")
+pytestmark = [pytest.mark.long, pytest.mark.usefixtures("quick")]
 
 
 def charge(name: str) -> str:
@@ -34,7 +34,6 @@ def finish(node: Board, job: str, script: str) -> None:
         assert node.ask("wait", job)[0]["failures"] == 0
 
 
-@pytest.mark.long
 def test_a_rollback_past_a_version_holds_the_job_but_deleting_the_old_path_does_not(node: Board) -> None:
     end = "jobboard step wait end; jobboard step run ship -- true"
     job = waiting(node, f"if $(jobboard step version bank); then {charge('bank')}; else {charge('card')}; fi; {end}")
@@ -49,7 +48,6 @@ def test_a_rollback_past_a_version_holds_the_job_but_deleting_the_old_path_does_
     assert text(node, job) == "bank\n" and not (node.folder / "went-on").exists()
 
 
-@pytest.mark.long
 def test_another_child_holds_the_job_until_it_is_accepted_but_a_new_argument_does_not(node: Board) -> None:
     script = ECHO + """jobboard step call label echo --details '{%s}' >label; jobboard step wait end"""
     job = waiting(node, script % '"by":"dhl"')
@@ -68,7 +66,6 @@ def test_a_list_that_was_empty_gets_no_child_after_later_steps(node: Board) -> N
     assert "has called no children" in held(node, job, script % '{"name":"extra"}')
 
 
-@pytest.mark.long
 def test_the_signal_of_a_removed_wait_does_not_vanish(node: Board) -> None:
     job = waiting(node, "jobboard step wait end")
     assert "'end' has taken a signal" in held(node, job, charge("card"))
@@ -166,7 +163,6 @@ def test_a_stale_run_s_result_does_not_win(node: Board) -> None:
     assert node.run(["consume", other], variables=variables).returncode == 0
 
 
-@pytest.mark.long
 def test_a_check_reports_a_job_whose_child_was_purged_and_goes_on(node: Board) -> None:
     script = """
         [ $JOBBOARD_NAME = large ] && exec jobboard consume $JOBBOARD_JOB --result "[$(seq -s , 5000)]"

@@ -11,6 +11,8 @@ from test_result_commands import claim, post, show
 from test_script_rules import check, steps, until
 from test_step_commands import working
 
+pytestmark = pytest.mark.long
+
 MARK = "$retry#unrecorded-errors"
 CARD = "jobboard step run charge -- touch $JOBBOARD_JOB"
 INVOICE = "jobboard step run invoice -- true"
@@ -42,7 +44,6 @@ def finishes(node: Board, job: str, script: str) -> bool:
         return node.ask("wait", job)[0]["failures"] == 0
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("way", ["version", "--from-step", "--afresh"])
 def test_no_card_after_invoice(node: Board, way: str) -> None:
     job = begun(node, "invoice")
@@ -57,14 +58,12 @@ def test_no_card_after_invoice(node: Board, way: str) -> None:
     assert finishes(node, job, script) and (node.folder / job).exists() == (way != "version")
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("new", ["sleep nap 0s", "call label label", "first reply sleep:0s"], ids=["sleep", "call", "first"])
 def test_no_wait_before_a_step(node: Board, new: str) -> None:
     begun(node, "invoice")
     assert "the job has the later step 'invoice'" in check(node, f"jobboard step {new}").stdout
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     "script",
     [

@@ -12,6 +12,8 @@ from Harness.backups import Board
 from jobboard._nodes import TIMEOUT, wait_for
 from terminal import on_terminal
 
+pytestmark = pytest.mark.long
+
 UNKNOWN = "00000000-0000-4000-8000-000000000001"
 
 

@@ -19,17 +19,17 @@ def collected(*options):
 
 
 @pytest.mark.long
-def test_the_eighths_have_each_long_test_once_and_all_the_others():
+def test_a_rotation_has_each_long_test_once_and_all_the_others():
     def tests(markers, *options):
         return set(collected("-m", markers, *options, "Tests/ReleasedTests", "Tests/SecurityTests"))
 
     whole, long = tests("not proof"), tests("long and not proof")
     rotated = {test for test in long if not re.search(r"test_stored\.py::.*_opens?_whole$", test)}
-    eighths = [tests("not proof", f"--eighth={number}") for number in range(1, 9)]
+    turns = [tests("not proof", f"--rotation={number}/4") for number in range(1, 5)]
     assert len(long - rotated) >= 3
-    assert all(each - rotated == whole - rotated and each & rotated for each in eighths)
-    assert sorted(test for each in eighths for test in each & rotated) == sorted(rotated)
-    assert max(len(each & rotated) for each in eighths) < len(rotated) * 3 / 5
+    assert all(each - rotated == whole - rotated and each & rotated for each in turns)
+    assert sorted(test for each in turns for test in each & rotated) == sorted(rotated)
+    assert max(len(each & rotated) for each in turns) < len(rotated) * 3 / 5
 
 
 @pytest.mark.long

@@ -6,6 +6,8 @@ import pytest
 from Conformance.programs.prove import described, failures_of, programs_for
 from Conformance.programs.settings import RUNTIMES, Setting
 
+pytestmark = pytest.mark.long
+
 SETTINGS = [Setting((runtime,), (runtime,)) for runtime in RUNTIMES] + [Setting(("asyncio",), ("typescript",))]
 
 
@@ -21,13 +23,11 @@ def test_generated_programs_keep_the_laws_and_the_rules(node, setting):
     check(node, setting, first=1 + 30 * SETTINGS.index(setting))
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("setting", SETTINGS, ids=name_of)
 def test_generated_programs_keep_them_on_workers_that_are_stopped(node, setting):
     check(node, replace(setting, is_stopped=True), first=1001 + 30 * SETTINGS.index(setting))
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("setting", SETTINGS, ids=name_of)
 def test_generated_programs_keep_them_on_old_and_new_workers_side_by_side(node, setting):
     check(node, replace(setting, is_rolling=True), first=2001 + 30 * SETTINGS.index(setting))
