@@ -66,11 +66,13 @@ def test_commands_and_requests(name, size):
 
 def test_the_binary_protocol():
     frames = migrated(load(LAST / "binary.json.xz"))
-    # Of the answers with the order's step, and of all after a failed attempt, only the kinds are compared. The conversations over
-    # HTTP and of the command line compare their content.
+    # Answers with the order's step, or with positions after a failed attempt, are compared only by their kinds. The conversations
+    # over HTTP and of the command line compare their content.
     attempt = next(index for index, frame in enumerate(frames) if b"$attempt:".hex() in frame.get("sent", ""))
     for index, frame in enumerate(frames):
-        if "tag" in (answer := frame.get("answer", {})) and (index > attempt or "CommandFailed" in answer.get("body", "")):
+        answer = frame.get("answer", {})
+        body = answer.get("body", "")
+        if "CommandFailed" in body or (index > attempt and ("attempts" in body or "position" in answer)):
             frame["answer"] = {"tag": answer["tag"], "number": answer["number"]}
     with Cluster(program()) as cluster:
         assert wire.replay(frames, marked_port(cluster)) == []
