@@ -175,7 +175,9 @@ package.targets += [
         "JobboardTests",
         values + ["Jobboard", "JobboardTesting", "SubscriptionExample", "Transport", logging, lifecycle, metrics, testMetrics]
             + nio),
-    tests("HTTPGatewayTests", node + ["FuzzTargets", "HTTPGateway", "NodeServer", crypto, logging, lifecycle, http1] + nio),
+    tests(
+        "HTTPGatewayTests",
+        node + ["FuzzTargets", "HTTPGateway", "NodeServer", "ProcessHarness", crypto, logging, lifecycle, http1] + nio),
     tests("NodeServerTests", node + ["DiskSimulation", "NodeServer", "Transport", crypto, logging, embedded] + nio),
     tests("TransportTLSTests", ["CertificateIssuing", "Transport", "TransportTLS", "WireFormat", embedded] + nio),
     tests("CommandSupportTests", node + ["CommandSupport", "DiskSimulation", logging]),

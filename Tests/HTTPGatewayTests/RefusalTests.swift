@@ -1,4 +1,5 @@
 import NIOHTTP1
+import ProcessHarness
 import TestSupport
 import Testing
 import WireFormat
@@ -274,7 +275,7 @@ import WireFormat
     }
 
     @Test func `without a cluster every route that needs it answers 503 or 504`() async throws {
-        let port = try await TestGateway.freePorts(1)[0]
+        let port = try FreePorts.find(1)[0]
         let closed = "127.0.0.1:\(port)"
         try await TestGateway.with(isReady: false) {
             $0.nodes = [closed]

@@ -3,9 +3,9 @@ import HTTPGateway
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
-import NIOPosix
 import NodeServer
 import NodeStorage
+import ProcessHarness
 import ServiceLifecycle
 import WireFormat
 
@@ -29,7 +29,7 @@ final class TestGateway: Sendable {
     ) async throws -> Result {
         let folder = FileManager.default.temporaryDirectory.appending(path: "jobboard-http-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(at: folder) }
-        let ports = try await freePorts(2)
+        let ports = try FreePorts.find(2)
         var configuration = ClusterConfiguration.singleNode(clientPort: ports[0], peerPort: ports[1])
         if isSmall {
             configuration.room.memoryBytes = 64 << 20
@@ -71,18 +71,6 @@ final class TestGateway: Sendable {
         await services.triggerGracefulShutdown()
         try await running
         return try result.get()
-    }
-
-    /// Ports that no process listens on at this moment.
-    static func freePorts(_ count: Int) async throws -> [Int] {
-        var channels: [any Channel] = []
-        for _ in 0..<count {
-            channels.append(
-                try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton).bind(host: "127.0.0.1", port: 0).get())
-        }
-        let ports = channels.compactMap { $0.localAddress?.port }
-        for channel in channels { try await channel.close() }
-        return ports
     }
 }
 

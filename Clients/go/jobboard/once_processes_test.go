@@ -8,6 +8,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -84,23 +85,31 @@ func TestTheLossOfAWorkerLeavesAnUnknownOutcomeInTheTrash(t *testing.T) {
 	}
 }
 
+// freePort is below the ports that the system hands out. The tests of all languages reserve theirs by such an abstract socket.
+func freePort(t *testing.T) int {
+	for {
+		port := 10_000 + rand.IntN(22_000)
+		lock, err := net.Listen("unix", fmt.Sprint("@jobboard-port-", port))
+		if err != nil {
+			continue
+		}
+		t.Cleanup(func() { lock.Close() })
+		if probe, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port)); err == nil {
+			probe.Close()
+			return port
+		}
+	}
+}
+
 // threeNodes returns their URLs, and the leader's process.
 func threeNodes(t *testing.T) (urls []string, leader *os.Process) {
 	folder := t.TempDir()
 	var nodes []string
-	var listeners []net.Listener
-	port := func() int {
-		listeners = append(listeners, must(net.Listen("tcp", "127.0.0.1:0")))
-		return listeners[len(listeners)-1].Addr().(*net.TCPAddr).Port
-	}
 	for id := 1; id <= 3; id++ {
 		const node = `{"id": %d, "host": "127.0.0.1", "http_port": %d, "peer_port": %d, "client_port": %d}`
-		own := port()
-		nodes = append(nodes, fmt.Sprintf(node, id, own, port(), port()))
+		own := freePort(t)
+		nodes = append(nodes, fmt.Sprintf(node, id, own, freePort(t), freePort(t)))
 		urls = append(urls, fmt.Sprint("http://127.0.0.1:", own))
-	}
-	for _, each := range listeners {
-		each.Close()
 	}
 	file := filepath.Join(folder, "cluster.json")
 	must(0, os.WriteFile(file, []byte(`{"cluster": "test", "nodes": [`+strings.Join(nodes, ",")+`]}`), 0o600))
