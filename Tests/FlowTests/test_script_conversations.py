@@ -134,15 +134,30 @@ def test_a_posted_listing_keeps_requests_posts_and_what_was_emitted(node: Board)
     assert [signal["value"] for signal in show(node, end["successor"])["signals"]] == [3]
 
 
-def test_a_script_that_resumes_from_checkpoints_emits_each_value_once(node: Board) -> None:
-    script = r"""
-        set -e
-        for row in $(seq "${JOBBOARD_CHECKPOINT:-0}" 2); do
-            jobboard emit rows --value "$row"
-            jobboard step sleep "pause $row" 1ms
-            jobboard extend "$JOBBOARD_JOB" --checkpoint $((row + 1)) >/dev/null
-        done
-    """
+STEP = "jobboard step run first -- true"
+CHECKPOINT = 'jobboard emit rows --value 1; jobboard extend "$JOBBOARD_JOB" --checkpoint 1'
+BACKGROUND = "jobboard emit rows --value 1 & wait"
+
+
+@pytest.mark.parametrize(
+    ("script", "key", "problem"),
+    [
+        (f"{STEP}; {CHECKPOINT}", "held", "can't save a checkpoint"),
+        (f"{CHECKPOINT}; {STEP}", "last_failure", "can't save a checkpoint"),
+        (f"{STEP}; {BACKGROUND}", "held", "can't emit from the background"),
+        (f"{STEP}; (echo 1 | jobboard emit rows --lines) & wait", "held", "can't emit from the background"),
+    ],
+)
+def test_a_script_with_steps_refuses_output_that_no_replay_could_recognise(
+    node: Board, script: str, key: str, problem: str
+) -> None:
     job = post(node, "export")
     with working(node, script):
-        assert node.succeed("follow", job, "rows").stdout == "0\n1\n2\n"
+        assert problem in str(until(node, job, key)[key])
+
+
+@pytest.mark.parametrize("script", [CHECKPOINT, BACKGROUND, "jobboard step run all -- jobboard emit rows --value 1 & wait"])
+def test_a_script_emits_freely_without_steps_or_inside_one(node: Board, script: str) -> None:
+    job = post(node, "export")
+    with working(node, f"{{ {script}; }} >/dev/null"):
+        assert node.succeed("follow", job, "rows").stdout == "1\n"

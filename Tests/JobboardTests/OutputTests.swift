@@ -104,18 +104,39 @@ extension JobBoard {
         #expect(try await board.shownOutput(of: id) == ["1", "(2)", "2", "end"])
     }
 
-    @Test func `a workflow that resumes from checkpoints emits each value once`() async throws {
+    @Test(arguments: [true, false])
+    func `a job with steps refuses a checkpoint after values outside steps`(isStepFirst: Bool) async throws {
+        let id = try await bench.post(hasHook: false)
+        let worker = bench.worker { context in
+            if isStepFirst { try await bench.work("first", context) }
+            try context.emit("rows", 1)
+            try await context.saveCheckpoint(1)
+            try await context.sleep("pause", for: .seconds(1))
+        }
+        let job = try await bench.run(id, worker)
+        let reason: String? = isStepFirst ? job.hold?.reason : job.lastFailure
+        #expect(reason?.contains("can't save a checkpoint after it has emitted outside steps") == true)
+        #expect((job.state == .trashed) != isStepFirst)
+    }
+
+    @Test(arguments: [true, false])
+    func `two tasks share a topic outside steps only in a job without steps`(hasSteps: Bool) async throws {
         let id = try await bench.post()
         let worker = bench.worker { context in
-            for part in (context.job.checkpoint.flatMap { Int(String(decoding: $0, as: UTF8.self)) } ?? 0)..<3 {
-                try context.emit("rows", 3 * part)
-                try await context.sleep("pause \(part)", for: .seconds(1))
-                for row in 1...2 { try context.emit("rows", 3 * part + row) }
-                try await context.saveCheckpoint(part + 1)
-            }
+            if hasSteps { try await bench.work("first", context) }
+            try context.emit("rows", 1)
+            await Task {
+                do throws(JobboardError) {
+                    try context.emit("own", 2)
+                    try context.emit("rows", 3)
+                } catch {
+                    bench.notes.add(error.code.rawValue)
+                }
+            }.value
         }
-        try await bench.run(id, for: .seconds(60), worker)
-        #expect(try await board.shownOutput(of: id) == (0..<9).map { "\($0)" } + ["end"])
+        try await bench.run(id, worker)
+        #expect(bench.notes.all == (hasSteps ? ["first", "invalid_argument"] : []))
+        #expect(try await board.shownOutput(of: id) == (hasSteps ? ["1", "2", "end"] : ["1", "2", "3", "end"]))
     }
 
     @Test func `a run that has lost its claim emits no more, and what it emitted is void`() async throws {

@@ -95,22 +95,16 @@ def test_a_suspended_job_shows_its_last_progress_after_any_replay(app, job_board
         job.signal("paid")
 
 
-@pytest.mark.parametrize(("style", "has_context"), [("asyncio", False), ("threads", True), ("threads", False)])
-def test_a_fast_branch_s_new_value_is_not_taken_for_a_slow_one_s_old_value(app, job_board, style, has_context):
-    is_ahead = threading.Event()
-
-    @task(app, style)
+def test_a_fast_coroutine_s_new_value_is_not_taken_for_a_slow_one_s_old_value(app, job_board):
+    @task(app, "asyncio")
     async def flow(calls):
         async def branch(name):
-            if name == "slow" and calls.run.job.steps and style == "threads":
-                is_ahead.wait(TIMEOUT)
             await calls.step(name, int)
             calls.run.emit("tokens", f"{name} 1")
-            await (calls.wait_for if style == "threads" else calls.run.await_for)(f"{name} goes on")
+            await calls.run.await_for(f"{name} goes on")
             calls.run.emit("tokens", f"{name} 2")
-            is_ahead.set()
 
-        await calls.together(branch("fast"), branch("slow"), has_context=has_context)
+        await calls.together(branch("fast"), branch("slow"))
 
     job = flow.post()
     for name in "fast", "slow":

@@ -124,7 +124,7 @@ func keptOutcome(job *JobInfo) *worker.Ending {
 }
 
 // SaveCheckpoint stores up to 64 KiB of JSON with the handler's job until it is complete, for [LoadCheckpoint].
-// The value must not be null. What the handler has emitted before becomes final.
+// The value must not be null. What the handler has emitted outside steps becomes final, which a job with steps refuses.
 // After a wait has returned [ErrSuspended], it stores nothing, and returns that too.
 func SaveCheckpoint(ctx context.Context, value any) error {
 	s, problem := handlerScope(ctx, "SaveCheckpoint")
@@ -142,8 +142,10 @@ func SaveCheckpoint(ctx context.Context, value any) error {
 		return ErrSuspended
 	}
 	// The next run goes on from here. But if this is inside a step, it repeats the code before that step.
-	if s.step == "" && !s.finalizeOutput(ctx) {
-		return wire.Interruption(ctx).Public()
+	if s.step == "" {
+		if err = s.finalizeOutput(ctx); err != nil {
+			return err
+		}
 	}
 	r.checkpoint.mu.Lock()
 	defer r.checkpoint.mu.Unlock()

@@ -23,8 +23,9 @@ func (s *scope) CheckPost() error {
 	f := &s.run.flow
 	f.mu.Lock()
 	defer f.unlock()
-	if !f.hasAsked && !f.hasSteps() {
-		f.hasPosted = true
+	if !f.isWorkflow() {
+		f.barToSteps = "the handler has posted or signalled before its first step or wait, and each run would do it again; " +
+			postInStep
 		return nil
 	}
 	const text = "a workflow can't post or signal outside a step, since each run would do it again; " + postInStep
@@ -36,13 +37,14 @@ func (s *scope) CheckPost() error {
 
 // ask comes before a step or a wait. The caller holds the lock.
 func (f *workflow) ask() error {
-	if f.hasPosted {
-		return f.trash("the handler has posted or signalled before its first step or wait, and each run would do it again; " +
-			postInStep)
+	if f.barToSteps != "" {
+		return f.trash(f.barToSteps)
 	}
 	f.hasAsked = true
 	return nil
 }
+
+func (f *workflow) isWorkflow() bool { return f.hasAsked || f.hasSteps() }
 
 // hasSteps reports whether the job has any of its own by now, or a failed attempt of one.
 func (f *workflow) hasSteps() bool {

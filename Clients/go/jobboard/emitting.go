@@ -17,8 +17,8 @@ import (
 //
 // If an attempt of a step or a job fails, followers learn that its values are void. A replay emits nothing again: outside steps,
 // it skips as many values as the earlier runs have emitted, for each topic and each index in [Parallel]. So keep the order of
-// such branches the same in all runs, and give your own goroutines a topic each. A [SaveCheckpoint] outside steps starts the
-// counts again, since the next run goes on from there.
+// such branches the same in all runs. Outside steps, a job with steps refuses a topic that two goroutines of your own share, and
+// a [SaveCheckpoint] after such values.
 //
 // After a wait has returned [ErrSuspended], it emits nothing, and returns that too.
 func Emit(ctx context.Context, topic string, value any) error {
@@ -42,6 +42,10 @@ func Emit(ctx context.Context, topic string, value any) error {
 			emitted.Series += "\n" + s.path
 		}
 		f.makeCore()
+		if f.isWorkflow() && s.isShared(topic) {
+			const text = "two goroutines of a job with steps can't share the topic %q outside steps; use Parallel, or a topic each"
+			return final(mistake{invalid(text, topic)})
+		}
 		isNew, hasRoom := f.core.CountOutput(emitted.Series)
 		if !hasRoom {
 			const text = "can't emit on the topic %q: the job uses too many topics and branches outside steps; emit inside a step"
@@ -53,6 +57,17 @@ func Emit(ctx context.Context, topic string, value any) error {
 	}
 	s.emit(emitted)
 	return nil
+}
+
+// isShared reports whether another goroutine has emitted to the topic in this scope. They run in another order each time, which
+// defeats the counts.
+func (s *scope) isShared(topic string) bool {
+	id := goroutineID()
+	if s.emitters == nil {
+		s.emitters = map[string]string{}
+	}
+	s.emitters[topic] = cmp.Or(s.emitters[topic], id)
+	return s.emitters[topic] != id
 }
 
 func checkTopic(topic string) error {
@@ -93,15 +108,25 @@ func (s *scope) openOutput() *sender {
 	return r.output.Load()
 }
 
-// finalizeOutput precedes a checkpoint. It reports false if ctx has ended first.
-func (s *scope) finalizeOutput(ctx context.Context) bool {
+// finalizeOutput precedes a checkpoint outside steps. A later run may or may not pass the code before that, so a job with steps
+// couldn't tell which values are new.
+func (s *scope) finalizeOutput(ctx context.Context) (err error) {
+	const rule = "a job with steps can't save a checkpoint after it has emitted outside steps; emit in a step"
 	var sender *sender
 	f := &s.run.flow
 	f.locked(func() {
-		if f.core != nil && f.core.HasCountedOutput() {
+		switch {
+		case f.core == nil || !f.core.HasCountedOutput():
+		case f.isWorkflow():
+			err = final(mistake{invalid(rule)})
+		default:
+			f.barToSteps = rule
 			sender = s.openOutput()
 			f.core.RestartOutputCounts()
 		}
 	})
-	return sender.finalize(ctx)
+	if err == nil && !sender.finalize(ctx) {
+		return wire.Interruption(ctx).Public()
+	}
+	return err
 }

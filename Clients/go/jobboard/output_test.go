@@ -204,18 +204,46 @@ func TestValuesBeforeACheckpointOrAStoredOutcomeStay(t *testing.T) {
 	equal(t, followed(it.ctx, handle, "words"), "saved unsaved (void) last (end)")
 }
 
-func TestAWorkflowThatResumesFromCheckpointsEmitsEachValueOnce(t *testing.T) {
-	ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
-		first, _, err := jobboard.LoadCheckpoint[int](ctx)
-		for row := first; row < 3 && err == nil; row++ {
-			say(ctx, row)
-			if err = nap(ctx, fmt.Sprint("pause ", row)); err == nil {
-				err = jobboard.SaveCheckpoint(ctx, row+1)
+func TestAJobWithStepsRefusesACheckpointAfterValuesOutsideSteps(t *testing.T) {
+	for _, isStepFirst := range []bool{true, false} {
+		ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
+			if isStepFirst {
+				if err := nap(ctx, "first"); err != nil {
+					return nil, err
+				}
 			}
+			say(ctx, 1)
+			if err := jobboard.SaveCheckpoint(ctx, 1); err != nil {
+				return nil, err
+			}
+			return nil, nap(ctx, "pause")
+		})
+		found := when(ctx, t, handle, isHeldOrOver)
+		equal(t, isHeld(found), isStepFirst)
+		reason := found.LastFailure
+		if isHeld(found) {
+			reason = found.Held.Reason
 		}
-		return nil, err
-	})
-	equal(t, followed(ctx, handle, "words"), "0 1 2 (end)")
+		equal(t, strings.Contains(reason, "can't save a checkpoint after it has emitted outside steps"), true)
+	}
+}
+
+func TestTwoGoroutinesShareATopicOutsideStepsOnlyInAJobWithoutSteps(t *testing.T) {
+	for hasSteps, expected := range map[bool]string{true: "1 true (end)", false: "1 2 false (end)"} {
+		ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
+			if hasSteps {
+				if err := nap(ctx, "first"); err != nil {
+					return nil, err
+				}
+			}
+			say(ctx, 1)
+			ended := make(chan error)
+			go func() { ended <- jobboard.Emit(ctx, "words", 2) }()
+			say(ctx, <-ended != nil)
+			return nil, nil
+		})
+		equal(t, followed(ctx, handle, "words"), expected)
+	}
 }
 
 func TestABadValueOrTopicLosesNothingElse(t *testing.T) {

@@ -39,8 +39,9 @@ type workflow struct {
 	hasReturned  bool
 	// requests counts those that the handler has got, by name.
 	requests map[string]int
-	// hasAsked is set by the first step or wait, and hasPosted by a post or signal before that.
-	hasAsked, hasPosted bool
+	// hasAsked is set by the first step or wait. barToSteps says why none may follow what the handler has done before.
+	hasAsked   bool
+	barToSteps string
 	// halted is the ending of a run that is being unwound.
 	halted *worker.Ending
 	// hasHaltedInStep is set once the function of a step has been interrupted by that. Its error then says nothing of the step.

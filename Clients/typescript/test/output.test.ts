@@ -127,27 +127,32 @@ test("a lost claim emits nothing more, and its values since the last checkpoint 
   );
 });
 
-test("a workflow that saves checkpoints, between its steps or in one, emits each value once", async () => {
+test("a job with steps refuses a checkpoint after values outside steps", async () => {
   const { app, board } = setUp();
-  const between = app.task("between", async (_, run) => {
-    for (let row = Number(run.checkpoint ?? 0); row < 3; row++) {
-      run.emit("rows", row);
-      await run.sleep(`pause ${row}`, 0);
-      await run.saveCheckpoint(row + 1);
-    }
+  const task = app.task("export", async (isStepFirst: boolean, run) => {
+    if (isStepFirst) await run.step("first", () => 0);
+    run.emit("rows", 1);
+    await run.saveCheckpoint(1);
+    await run.sleep("pause", 0);
   });
+  const [held, trashed] = [await task.post(true), await task.post(false)];
+  await board.runUntilIdle();
+  const rule = /can't save a checkpoint after it has emitted outside steps/;
+  assert.match((await held.get()).held?.reason ?? "", rule);
+  assert.match((await trashed.get()).lastFailure ?? "", rule);
+});
+
+test("a checkpoint inside a step leaves the values before that step counted", async () => {
+  const { app, board } = setUp();
   const inside = app.task("inside", async (_, run) => {
     run.emit("rows", "begun");
     await run.step("copy", () => run.saveCheckpoint(1));
     await run.sleep("pause", 0);
     run.emit("rows", "ended");
   });
-  const jobs = [await between.post(), await inside.post()];
+  const job = await inside.post();
   await board.runUntilIdle();
-  assert.deepEqual(await Promise.all(jobs.map((job) => seen(job, "rows"))), [
-    [0, 1, 2],
-    ["begun", "ended"],
-  ]);
+  assert.deepEqual(await seen(job, "rows"), ["begun", "ended"]);
 });
 
 test("the output of a run whose outcome is kept for the next attempt stays valid", async () => {

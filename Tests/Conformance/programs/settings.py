@@ -11,6 +11,8 @@ from Harness.cluster import Cluster
 RUNTIMES = ("threads", "asyncio", "typescript", "go", "swift")
 #: These have native races whose winners are stable.
 _RACING = {"asyncio", "typescript"}
+#: Their branches resume in the same order in every run, or are counted apart.
+_ORDERED = {"asyncio", "typescript", "go"}
 
 
 def start_driver(runtime: str, board: Board, *, has_old_code: bool = False) -> Driver:
@@ -55,7 +57,7 @@ class Setting:
             found |= {"race"}
         traits = {"rollback": bool(self.second), "stop": self.is_stopped, "rolling": self.is_rolling}
         # Each library has its own way to count what parallel branches emit outside steps.
-        traits |= {"one runtime": len(self.runtimes) == 1, "shared topics": "swift" not in self.runtimes}
+        traits |= {"one runtime": len(self.runtimes) == 1, "shared topics": _ORDERED.issuperset(self.runtimes)}
         return found | {name for name, is_so in traits.items() if is_so}
 
 

@@ -59,7 +59,7 @@ class _Talker:
         if given["do"] == "wait" and "once" not in given and "request" not in given and self.chance(0.6):
             given["request"] = self.random.choice(_REPLIES)
         if given["do"] == "parallel":
-            # Swift and plain goroutines can't tell branches apart.
+            # Swift's tasks, threads and plain goroutines must not share a topic.
             if "shared topics" in self.features and not given.get("group") and self.chance(0.5):
                 given["one_topic"] = True
             may_emit = may_emit and "one runtime" in self.features

@@ -70,8 +70,8 @@ func (c *Core) CountOutput(series string) (isNew, hasRoom bool) {
 	return isNew, true
 }
 
-// HasCountedOutput reports whether the job has values from outside steps since its last checkpoint.
-func (c *Core) HasCountedOutput() bool { return len(c.output.final)+len(c.output.emitted) > 0 }
+// HasCountedOutput reports whether the run has emitted outside steps since its last checkpoint.
+func (c *Core) HasCountedOutput() bool { return len(c.output.emitted) > 0 }
 
 // RestartOutputCounts is for a checkpoint, since the next run won't pass the code before it.
 func (c *Core) RestartOutputCounts() { c.output = noOutputCounts() }

@@ -13,7 +13,7 @@ def digest_after(step: str) -> str:
 
 
 class Branch:
-    __slots__ = ("first", "given", "is_coroutine", "is_handler", "is_one_branch", "previous")
+    __slots__ = ("is_coroutine", "is_handler", "is_one_branch", "previous")
 
     def __init__(self, *, is_coroutine: bool, is_handler: bool, is_one_branch: bool) -> None:
         self.is_coroutine = is_coroutine
@@ -21,11 +21,8 @@ class Branch:
         self.is_handler = is_handler
         #: False for a thread that may belong to an unknown pool, and run one branch after another.
         self.is_one_branch = is_one_branch
-        #: The first and the last step that the branch has asked for.
-        self.first: str | None = None
+        #: The last step that the branch has asked for.
         self.previous: str | None = None
-        #: The steps whose outcomes it has got last.
-        self.given: list[str] = []
 
     @property
     def digest(self) -> str | None:

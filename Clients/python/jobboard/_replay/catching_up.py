@@ -6,7 +6,6 @@ import functools
 import math
 from collections.abc import Container
 
-from jobboard._replay.branch import Branch
 from jobboard._replay.history import INTERNAL, History
 from jobboard.models import Step
 
@@ -22,9 +21,8 @@ class CatchingUp:
         self._given: set[str] = set()
         self._given_alone: list[str] = []
 
-    def note_given(self, names: list[str], branch: Branch, is_alone: bool) -> None:
-        """The branch gets the outcomes of these steps."""
-        branch.given = names
+    def note_given(self, names: list[str], is_alone: bool) -> None:
+        """A branch gets the outcomes of these steps."""
         if not self.is_over:
             self._given.update(names)
             self._given_alone = names if is_alone and names else self._given_alone

@@ -85,7 +85,7 @@ class Replay:
         return recorded
 
     def _advance(self, branch: Branch, name: str) -> None:
-        branch.first, branch.previous = branch.first or name, name
+        branch.previous = name
         if self.later is not None:
             self.later.note_asked(name, branch)
 

@@ -11,7 +11,6 @@ from typing import NamedTuple
 
 from jobboard._client import Client
 from jobboard._core import calls, output
-from jobboard._replay.branch import Branch
 from jobboard._replay.emitted import Emitted
 from jobboard._rules import warn_once
 from jobboard.errors import ClaimLost, JobboardError, NotFound, Unsupported
@@ -29,7 +28,7 @@ _PAUSE = 0.1
 
 class _Value(NamedTuple):
     item: bytes
-    #: Outside steps: its series, and how many values that has up to this one.
+    #: Outside steps: its topic, and how many values that has up to this one.
     counted: tuple[str, int] | None
 
 
@@ -43,6 +42,8 @@ class Output:
         #: A finalizer or a signal handler may log while its thread has this.
         self._lock = threading.RLock()
         self._emitted = Emitted(job)
+        #: For each topic that the run has emitted to outside steps, the thread that did so first.
+        self.emitters: dict[str, threading.Thread] = {}
         self._buffer: deque[_Value] = deque()
         self._bytes = 0
         #: How many values the run has emitted.
@@ -63,12 +64,12 @@ class Output:
                 self._append(_Value(output.item(topic, text, step), None))
         self._wake()
 
-    def add_outside_steps(self, topic: str, text: bytes, is_in_thread: bool, branch: Branch | None) -> None:
+    def add_outside_steps(self, topic: str, text: bytes) -> None:
         with self._lock:
-            series = self._emitted.count_in_thread(topic, branch) if is_in_thread else self._emitted.count(topic)
-            if series is not None:
+            if self._emitted.count(topic):
                 self.has_open_values = self._is_unmarked = True
-                self._append(_Value(output.item(topic, text, None), (series, self._emitted.counts[series])))
+                self._append(_Value(output.item(topic, text, None), (topic, self._emitted.counts[topic])))
+            self.emitters.setdefault(topic, threading.current_thread())
         self._wake()
 
     def _append(self, value: _Value) -> None:

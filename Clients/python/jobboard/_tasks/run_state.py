@@ -67,8 +67,8 @@ class RunState:
     has_met_loss = False
     #: The task has asked for a step or wait.
     _has_asked = False
-    #: What it has sent before that: a post or a signal.
-    _sent: str | None = None
+    #: Why no step may follow what it has done before that.
+    _bar_to_steps: str | None = None
     #: The error for a step after that. It trashes the job even if the task catches it, since the step's work is not done.
     fatal: Exception | None = None
     #: The code that runs is no part of the task, and isn't repeated when the job is resumed.
@@ -203,31 +203,40 @@ class RunState:
         if self.has_unrecorded_errors:
             self.hold(str(error))
 
+    @property
+    def is_workflow(self) -> bool:
+        return self._has_asked or self.has_steps
+
     def note_post(self, what: str) -> None:
         """Before a post or a signal outside a step, which only a plain task may send."""
         if self.is_outside_task:
             return
-        if not (self._has_asked or self.has_steps):
-            self._sent = what
-            return
-        self.has_tried_write = True
-        error = refusal(InvalidArgument(f"every run of a workflow would repeat {what} outside a step; {_POST_ADVICE}"))
+        if self.is_workflow:
+            self.has_tried_write = True
+            self._raise_refusal(f"every run of a workflow would repeat {what} outside a step; {_POST_ADVICE}")
+        self._bar_to_steps = f"follows {what} outside a step, which every run would repeat; {_POST_ADVICE}"
+
+    def note_uncountable(self, deed: str) -> None:
+        """Before something that would keep a replay from recognising the output."""
+        if self.is_workflow:
+            self._raise_refusal(f"a job with steps can't {deed}")
+        self._bar_to_steps = f"is refused, since a job with steps can't {deed}"
+
+    def _raise_refusal(self, problem: str) -> None:
+        error = refusal(InvalidArgument(problem))
         self.refuse(error)
         raise self.finals.mark(error)
 
     def check_transaction(self, what: str, advice: str) -> None:
         """Before something is stored with the job. After a rollback, a retry would skip the work that was lost."""
         if is_in_transaction():
-            error = refusal(InvalidArgument(f"{what} is inside a transaction, whose rollback wouldn't undo its record; {advice}"))
-            self.refuse(error)
-            raise self.finals.mark(error)
+            self._raise_refusal(f"{what} is inside a transaction, whose rollback wouldn't undo its record; {advice}")
 
     def note_request(self, name: object) -> None:
         """Before a step or wait."""
         self._has_asked = True
-        if self._sent is not None:
-            problem = f"the step {name!r} follows {self._sent} outside a step, which every run would repeat"
-            self.fatal = self.fatal or self.finals.mark(InvalidArgument(f"{problem}; {_POST_ADVICE}"))
+        if self._bar_to_steps is not None:
+            self.fatal = self.fatal or self.finals.mark(InvalidArgument(f"the step {name!r} {self._bar_to_steps}"))
             raise self.fatal
 
     def check_stop(self) -> None:

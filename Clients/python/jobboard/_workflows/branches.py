@@ -61,10 +61,6 @@ class Branches:
             branch = self._known[key] = Branch(is_coroutine=loop is not None, is_handler=is_handler, is_one_branch=is_one_branch)
         return branch
 
-    def of_thread(self) -> Branch | None:
-        """`current` for a thread other than the handler's, if that has asked for a step."""
-        return self._known.get(_call_in(thread := threading.current_thread()) or thread)
-
     def tasks(self, loop: Any) -> set[Any]:
         """A task that has started its own event loop has that to itself. Call it in that loop."""
         if (some := next(iter(self._tasks), None)) and some.get_loop() is loop:

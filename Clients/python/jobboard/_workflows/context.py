@@ -267,8 +267,8 @@ class Context:
         If a step fails, or a run ends before its next step, wait or checkpoint, readers are told that those values are void.
         Outside steps, a later run skips as many values of each topic as earlier runs have emitted, so emit the same ones there.
 
-        Give a thread the context of its step or branch, with `contextvars.copy_context().run`. Without it, a thread's values
-        belong to the only open step if there is one, and parallel threads may repeat or miss a value after a crash.
+        So a job with steps refuses a checkpoint after such values, and a topic that two threads share outside steps. A thread
+        without its step's context, as from `contextvars.copy_context().run`, emits for the only open step if there is one.
         """
         self._emit(output.checked_topic(topic), output.encoded(value))
 

@@ -7,7 +7,6 @@ import threading
 from jobboard._core.output import LOG
 from jobboard._core.running import running
 from jobboard._tasks.run_state import RunState
-from jobboard._workflows.branches import running_loop
 from jobboard._workflows.running_step import RunningStep, running_step
 from jobboard._workflows.workflow import Workflow
 
@@ -25,6 +24,8 @@ def _step_of(workflow: Workflow | None) -> RunningStep | None:
 def before_checkpoint(state: RunState, workflow: Workflow | None) -> None:
     """The next run goes on from here. But after a checkpoint inside a step, it repeats the code before that step."""
     if state.output is not None and _step_of(workflow) is None:
+        if state.output.emitters:
+            state.note_uncountable("save a checkpoint after it has emitted outside steps; emit in a step")
         state.output.finalize()
 
 
@@ -38,6 +39,8 @@ def emit(state: RunState, workflow: Workflow | None, topic: str, text: bytes) ->
         state.open_output().add(topic, text, step.name, lambda: step.is_running)
     # The next run isn't unwound at this point, so it would skip another value in place of this one.
     elif not state.is_suspending:
-        is_in_thread = threading.current_thread() is not state.thread and running_loop() is None
-        branch = workflow.suspender.branches.of_thread() if is_in_thread and workflow is not None else None
-        state.open_output().add_outside_steps(topic, text, is_in_thread, branch)
+        output, thread = state.open_output(), threading.current_thread()
+        # Threads run in another order each time, which defeats the counts.
+        if output.emitters.get(topic, thread) is not thread and state.is_workflow:
+            state.note_uncountable(f"emit to {topic!r} from two threads outside steps; emit in a step, or use a topic each")
+        output.add_outside_steps(topic, text)

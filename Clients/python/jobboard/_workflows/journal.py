@@ -81,7 +81,7 @@ class Journal:
         """Before a branch gets the outcomes of these steps."""
         catching_up = self.replay.catching_up
         is_alone = not catching_up.is_over and (not branches.has_company(branch) or branches.is_alone(branch))
-        catching_up.note_given(names, branch, is_alone)
+        catching_up.note_given(names, is_alone)
 
     def _flush(self) -> None:
         """Before a record, which makes the values before it final or void."""

@@ -159,7 +159,9 @@ export class Execution implements Host {
 
   finalizeOutput(): Promise<void> | undefined {
     // After a checkpoint inside a step, the next run repeats the code before that step.
-    if (this.#steps?.steps.caller?.step || !this.#steps?.replay.restartCounts()) return undefined;
+    if (!this.#steps || this.#steps.steps.caller?.step || !this.#steps.replay.hasCounts) return undefined;
+    this.#effect = checkWrite("checkpoint", this, this.#steps) ?? this.#effect;
+    this.#steps.replay.restartCounts();
     return this.#observer.openOutput?.().finalize();
   }
 

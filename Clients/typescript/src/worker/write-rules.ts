@@ -8,7 +8,8 @@ import type { Host } from "../workflow/host.js";
 import type { Workflow } from "../workflow/workflow.js";
 import type { Write } from "../writes.js";
 
-export type Effect = Exclude<Write, "other">;
+/** Only a checkpoint after values outside steps counts: a later run may or may not pass the code that has emitted them. */
+export type Effect = Exclude<Write, "other"> | "checkpoint";
 
 const REMEDIES = {
   post: 'post it in a step, as in run.step("mail", () => mail.post(…)), or use run.followUp',
@@ -16,10 +17,16 @@ const REMEDIES = {
 };
 
 export const outsideStep = (write: Effect): JobboardError =>
-  invalid(`a ${write} outside a step would be repeated by each run; ${REMEDIES[write]}`);
+  write === "checkpoint"
+    ? invalid("a job with steps can't save a checkpoint after it has emitted outside steps; emit in a step")
+    : invalid(`a ${write} outside a step would be repeated by each run; ${REMEDIES[write]}`);
 
 /** Refuses a workflow's post or signal outside a step. It returns that of a plain task, which no step may follow. */
-export function checkWrite(write: Write, host: Host & { workflow: Workflow }, steps: Workflow | undefined): Effect | undefined {
+export function checkWrite(
+  write: Write | Effect,
+  host: Host & { workflow: Workflow },
+  steps: Workflow | undefined,
+): Effect | undefined {
   const isOver = host.isPastHandler && !(host.abortReason instanceof Suspended);
   if (write === "other" || isOver || steps?.steps.isCalledByStep) return undefined;
   if (!steps?.hasAsked && !hasSteps(host.claimed)) return write;

@@ -47,8 +47,26 @@ extension Replay {
         return false
     }
 
+    static let ruleOfCheckpoints = "a job with steps can't save a checkpoint after it has emitted outside steps; emit in a step"
+
+    /// The handler saves a checkpoint outside steps. A later run may or may not pass the code before that, so it couldn't tell
+    /// which values are new. Returns why it must not.
+    mutating func refusalOfCheckpoint() -> String? {
+        guard !progress.emitters.isEmpty else { return nil }
+        guard !claim.hasSteps, !progress.hasAsked else { return Self.ruleOfCheckpoints }
+        progress.hasFinishedOutput = true
+        return nil
+    }
+
+    /// Why this task must not emit to the topic outside steps. Tasks run in another order each time, which defeats the counts.
+    func refusalOfValue(on topic: String, from origin: Origin) -> String? {
+        guard let first = progress.emitters[topic], first != origin.task, claim.hasSteps || progress.hasAsked else { return nil }
+        return "two tasks of a job with steps can't share the topic '\(topic)' outside steps; emit in a step, or use a topic each"
+    }
+
     /// The run has emitted outside steps, so the cluster adds a mark with these counts to its next step.
-    mutating func reserveMarkOfOutput(countsBytes: Int) {
+    mutating func noteValue(on topic: String, from origin: Origin, countsBytes: Int) {
+        progress.emitters[topic] = progress.emitters[topic] ?? origin.task
         let bytes = StepSpace.bytes(ofMark: JobStep.emittedPrefix + "\(UInt64.max)") + countsBytes
         space.add(count: progress.markOfOutputBytes == 0 ? 1 : 0, bytes: bytes - progress.markOfOutputBytes)
         progress.markOfOutputBytes = bytes

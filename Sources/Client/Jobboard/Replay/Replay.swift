@@ -56,6 +56,10 @@ struct Replay: Sendable {
         var hasBegunNewStep = false
         /// It has posted or signalled outside a step.
         var hasWritten = false
+        /// For each topic that it has emitted to outside steps, the task that did so first.
+        var emitters: [String: Int] = [:]
+        /// It has saved a checkpoint after such values.
+        var hasFinishedOutput = false
         /// The handler has got a cancellation in place of an outcome.
         var hasCancelledRequest = false
         /// For each task, the offsets of the earlier runs' steps that it has asked for.
@@ -123,6 +127,10 @@ struct Replay: Sendable {
     mutating func take(_ name: String, for kind: JobStep.Kind) throws(Refusal) -> JobStep? {
         guard !progress.hasWritten else {
             end(with: .reject("the handler has posted or signalled before its step '\(name)'; \(Self.adviceOnWrites)"))
+            throw .ended
+        }
+        guard !progress.hasFinishedOutput else {
+            end(with: .reject("the step '\(name)' follows a checkpoint, and \(Self.ruleOfCheckpoints)"))
             throw .ended
         }
         progress.hasAsked = true

@@ -44,8 +44,7 @@ extension JobboardWorker {
         public func saveCheckpoint(json: [UInt8]) async throws(JobboardError) {
             guard !steps.isUnwinding else { throw JobboardError(.notClaimed, "job \(job.id) is being suspended") }
             guard !steps.loop.isChecking else { return }
-            // A checkpoint inside a step doesn't keep the next run from repeating the code before that step.
-            if let error = await steps.flushOutput(isFinal: steps.currentWork == nil) { throw error }
+            if let error = await steps.flushBeforeCheckpoint() { throw error }
             try await checkpoints.save(json)
         }
 

@@ -51,7 +51,7 @@ struct ExtendCommand: AsyncParsableCommand, JobCommand {
         let saved = try JSONArgument.read(ifGiven: checkpoint, option: "--checkpoint")
         let job = try await cluster.withClient(board: board.board) { client in
             let run = ScriptRun(holding: credential, client)
-            if saved != nil { await run?.finishOutput() }
+            if saved != nil { try await run?.finishOutput() }
             return try await (idempotency.key.map(client.withIdempotencyKey) ?? client).extend(
                 credential.job, worker: credential.who, fence: credential.fence, lease: lease,
                 progressJSON: run?.folder?.dropsProgress == true ? nil : json,

@@ -14,6 +14,8 @@ struct EmitCommand: AsyncParsableCommand {
             A replay emits nothing again, and what a failed attempt has emitted becomes void. A value has at most 64 KiB; a \
             longer one is left out, and the exit code is 2. Output that can't be delivered causes only a warning.
 
+            A script that has steps must emit inside one if it does so in the background, or before a checkpoint.
+
             Examples:
               jobboard emit status --value '{"packed":3}'
               jobboard step run think -- sh -c './model | jobboard emit tokens --lines'
@@ -59,6 +61,7 @@ struct EmitCommand: AsyncParsableCommand {
         try await claim.withClaim(board, cluster) { run in
             guard run.folder != nil else { throw CommandFailure.usage("run 'jobboard emit' in a command of 'jobboard work'") }
             guard let single else { return try await emitLines(in: run) }
+            if log == nil { try run.requireCountable() }
             if let refusal = await emit([single], in: run) { throw refusal.error }
         }
     }
@@ -76,6 +79,7 @@ struct EmitCommand: AsyncParsableCommand {
             // The rest of a line that is too long anyway need not fill the memory.
             open = Array(complete.removeLast().prefix(BoardLimits().jsonBytes))
             if isAtEnd, !open.isEmpty { complete.append(open) }
+            if log == nil, !complete.isEmpty { try run.requireCountable() }
             for start in stride(from: 0, to: complete.count, by: BoardLimits().emitValues) {
                 let some = Array(complete[start...].prefix(BoardLimits().emitValues))
                 if let refusal = await emit(some, in: run), failure == nil {

@@ -94,6 +94,9 @@ enum StepText {
 extension JobEvent {
     /// The cell of the column FAILURE, in which the name of a signal or a step must not look like one.
     var remark: String {
-        step.map { "(step \($0))" } ?? (kind == .signalled ? "(signal \(failure ?? ""))" : FailureText.summary(of: failure ?? ""))
+        if let step { return "(step \(step))" }
+        guard kind == .signalled else { return FailureText.summary(of: failure ?? "") }
+        // Erasing a job removes the name.
+        return failure.flatMap { $0.isEmpty ? nil : "(signal \($0))" } ?? ""
     }
 }

@@ -1,14 +1,16 @@
 import CommandSupport
 
-/// The rules for posts and signals outside steps, which would be repeated whenever the job resumes.
+/// The rules for posts, signals and output outside steps, which would be repeated whenever the job resumes.
 extension RunFolder {
     static var isInStep: Bool { SystemText.variable(ScriptRun.inStepVariable) == SystemText.variable("JOBBOARD_JOB") }
+
+    var hasSteps: Bool { start != .noSteps || has(.asked) }
 
     /// Before a post or a signal. A script that has no steps may send those freely.
     static func requireStep(for command: String) throws(CommandFailure) {
         guard let folder = inherited, !isInStep else { return }
         try folder.requireNoEnding()
-        guard folder.start == .noSteps, !folder.has(.asked) else {
+        guard !folder.hasSteps else {
             let reason = "'jobboard \(command)' outside a step would be repeated; \(remedy(for: command))"
             throw folder.refuse(CommandFailure(.stepFailed, code: "failed", reason))
         }
@@ -20,11 +22,19 @@ extension RunFolder {
         try? folder.add([command], to: .posted)
     }
 
+    /// Before something that would keep a replay from recognising the script's output.
+    func requireNoSteps(to deed: String) throws(CommandFailure) {
+        let reason = "a script with steps can't \(deed); emit in a step"
+        guard !hasSteps else { throw refuse(CommandFailure(.stepFailed, code: "failed", reason)) }
+        if !has(.uncounted) { try add([reason], to: .uncounted) }
+    }
+
     /// Before a step, a wait or a child.
     func ask(for step: String) throws(CommandFailure) {
-        if let command = lines(of: .posted).first {
-            let reason =
-                "'jobboard \(command)' before the first step, '\(step)', would be repeated; \(Self.remedy(for: command))"
+        let repeated: String? = lines(of: .posted).first.map {
+            "'jobboard \($0)' before the first step, '\(step)', would be repeated; \(Self.remedy(for: $0))"
+        }
+        if let reason = repeated ?? lines(of: .uncounted).first {
             try add([reason], to: .trashed)
             throw CommandFailure(.stepFailed, code: "failed", reason)
         }

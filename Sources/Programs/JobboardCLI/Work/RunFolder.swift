@@ -41,6 +41,8 @@ struct RunFolder: Sendable {
         case asked
         /// The commands by which it has posted or signalled before that.
         case posted
+        /// Why its output allows no step.
+        case uncounted
         /// Why the job has to be trashed, whatever the script does next.
         case trashed
         /// The error of a step, in a job with unrecorded errors. It holds the job if the script then fails.

@@ -31,7 +31,7 @@ export class EmittedCounts {
   }
 
   get isEmpty(): boolean {
-    return this.#earlier.size + this.#counts.size === 0;
+    return this.#counts.size === 0;
   }
 
   /** The most that the next mark takes, with its name. */

@@ -79,11 +79,14 @@ export class Replay {
     return count;
   }
 
-  /** At a checkpoint, since the next run won't pass the code before it. False if the job has no counts. */
-  restartCounts(): boolean {
-    if (!this.#emitted || this.#emitted.isEmpty) return false;
+  /** Whether the run has emitted outside steps since its last checkpoint. */
+  get hasCounts(): boolean {
+    return this.#emitted?.isEmpty === false;
+  }
+
+  /** At a checkpoint, since the next run won't pass the code before it. */
+  restartCounts(): void {
     this.#emitted = new EmittedCounts([]);
-    return true;
   }
 
   // Steps with a function

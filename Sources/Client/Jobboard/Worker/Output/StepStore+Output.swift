@@ -44,15 +44,30 @@ extension StepStore {
         try OutputBuffer.check(topic, json: json)
         let output = output
         let work = currentWork
+        let origin = origin
         // Under the lock, so that no value of an attempt comes after the flush that precedes its record.
         let refusal = state.withLockedValue { (state: inout State) -> JobboardError? in
             // The next run doesn't take the path of an unwinding one, so it would skip another value for this one.
             let isWanted = work?.tickets.allSatisfy { state.openWork[$0] != nil } ?? !state.replay.gate.isUnwinding
             guard isWanted else { return nil }
-            defer { if work == nil { state.replay.reserveMarkOfOutput(countsBytes: output.countsBytes) } }
-            return output.append(EmitRequest.Value(topic, json: json, step: work?.step))
+            if let work { return output.append(EmitRequest.Value(topic, json: json, step: work.step)) }
+            if let reason = state.replay.refusalOfValue(on: topic, from: origin) { return Self.misuse(reason) }
+            if let refusal = output.append(EmitRequest.Value(topic, json: json, step: nil)) { return refusal }
+            state.replay.noteValue(on: topic, from: origin, countsBytes: output.countsBytes)
+            return nil
         }
         if let refusal { throw refusal }
+    }
+
+    /// A checkpoint inside a step doesn't keep the next run from repeating the code before that step.
+    func flushBeforeCheckpoint() async -> JobboardError? {
+        let isOutside = currentWork == nil
+        if isOutside, let reason = withReplay({ $0.refusalOfCheckpoint() }) { return Self.misuse(reason) }
+        return await flushOutput(isFinal: isOutside)
+    }
+
+    private static func misuse(_ reason: String) -> JobboardError {
+        JobboardError(.invalidArgument, reason, underlying: HandlerFault.writeOutsideStep)
     }
 
     /// The sender of the run's output, which is created for the first value.
