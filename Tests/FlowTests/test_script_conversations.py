@@ -142,8 +142,10 @@ BACKGROUND = "jobboard emit rows --value 1 & wait"
 @pytest.mark.parametrize(
     ("script", "key", "problem"),
     [
-        (f"{STEP}; {CHECKPOINT}", "held", "can't save a checkpoint"),
-        (f"{CHECKPOINT}; {STEP}", "last_failure", "can't save a checkpoint"),
+        (f"{STEP}; {CHECKPOINT}", "held", "can't both emit and save"),
+        (f"{CHECKPOINT}; {STEP}", "last_failure", "can't both emit and save"),
+        (f'{STEP}; jobboard extend "$JOBBOARD_JOB" --checkpoint 1; {CHECKPOINT}', "held", "can't both emit and save"),
+        (f"{BACKGROUND}; {STEP}", "last_failure", "can't emit from the background"),
         (f"{STEP}; {BACKGROUND}", "held", "can't emit from the background"),
         (f"{STEP}; (echo 1 | jobboard emit rows --lines) & wait", "held", "can't emit from the background"),
     ],

@@ -104,39 +104,33 @@ extension JobBoard {
         #expect(try await board.shownOutput(of: id) == ["1", "(2)", "2", "end"])
     }
 
-    @Test(arguments: [true, false])
-    func `a job with steps refuses a checkpoint after values outside steps`(isStepFirst: Bool) async throws {
-        let id = try await bench.post(hasHook: false)
-        let worker = bench.worker { context in
-            if isStepFirst { try await bench.work("first", context) }
-            try context.emit("rows", 1)
-            try await context.saveCheckpoint(1)
-            try await context.sleep("pause", for: .seconds(1))
+    /// Does a step, an emit, a checkpoint, or an emit in another task for each letter, and drops their errors.
+    private func worker(doing order: String) -> JobboardWorker {
+        bench.worker { (context: Context) in
+            for deed in order {
+                switch deed {
+                case "s": try? await bench.work("first", context)
+                case "e": try? context.emit("rows", 1)
+                case "c": try? await context.saveCheckpoint(1)
+                default: _ = await Task { try context.emit("rows", 2) }.result
+                }
+            }
         }
-        let job = try await bench.run(id, worker)
-        let reason: String? = isStepFirst ? job.hold?.reason : job.lastFailure
-        #expect(reason?.contains("can't save a checkpoint after it has emitted outside steps") == true)
-        #expect((job.state == .trashed) != isStepFirst)
     }
 
-    @Test(arguments: [true, false])
-    func `two tasks share a topic outside steps only in a job without steps`(hasSteps: Bool) async throws {
-        let id = try await bench.post()
-        let worker = bench.worker { context in
-            if hasSteps { try await bench.work("first", context) }
-            try context.emit("rows", 1)
-            await Task {
-                do throws(JobboardError) {
-                    try context.emit("own", 2)
-                    try context.emit("rows", 3)
-                } catch {
-                    bench.notes.add(error.code.rawValue)
-                }
-            }.value
-        }
-        try await bench.run(id, worker)
-        #expect(bench.notes.all == (hasSteps ? ["first", "invalid_argument"] : []))
-        #expect(try await board.shownOutput(of: id) == (hasSteps ? ["1", "2", "end"] : ["1", "2", "3", "end"]))
+    @Test(arguments: ["sec", "sce", "ecs", "ces", "set", "ets"])
+    func `a job with steps refuses output that no replay could recognise`(order: String) async throws {
+        let job = try await bench.run(try await bench.post(hasHook: false), worker(doing: order))
+        let isHeld = order.hasPrefix("s")
+        let reason: String = (isHeld ? job.hold?.reason : job.lastFailure) ?? ""
+        #expect(reason.contains(order.contains("t") ? "from two tasks" : "can't both emit and save a checkpoint"))
+        #expect(job.state == (isHeld ? .unclaimed : .trashed))
+        #expect(try await worker(doing: order).check().map(\.reason) == (isHeld ? [reason] : []))
+    }
+
+    @Test func `the tasks of a job without steps can share a topic`() async throws {
+        let job = try await bench.run(try await bench.post(), worker(doing: "etc"))
+        #expect(try await board.shownOutput(of: job.id) == ["1", "2", "end"])
     }
 
     @Test func `a run that has lost its claim emits no more, and what it emitted is void`() async throws {

@@ -7,42 +7,54 @@ import pytest
 from workflow_support import STYLES, task
 
 
-@STYLES
-@pytest.mark.parametrize("is_step_first", [True, False])
-def test_a_job_with_steps_refuses_a_checkpoint_after_values_outside_steps(app, job_board, style, is_step_first):
-    @task(app, style)
-    async def flow(calls):
-        if is_step_first:
-            await calls.step("first", int)
-        calls.run.emit("tokens", 1)
-        await calls.save_checkpoint(1)
-        await calls.sleep("pause", 0)
-
-    job = flow.post()
+def refusal_of(app, job_board, job, is_step_first):
+    """A job that has steps is held, and any other is trashed at its first."""
     job_board.run_until_idle(app)
     found = job.get()
-    reason = found.held.reason if is_step_first else found.last_failure
-    assert "can't save a checkpoint after it has emitted outside steps" in reason
     assert found.state == ("UNCLAIMED" if is_step_first else "TRASHED")
+    if is_step_first:
+        assert [each.reason for each in jobboard.Worker(app).check()] == [found.held.reason]
+    return found.held.reason if is_step_first else found.last_failure
 
 
-@pytest.mark.parametrize("has_steps", [True, False])
-def test_two_threads_share_a_topic_outside_steps_only_in_a_job_without_steps(app, job_board, has_steps):
+@STYLES
+@pytest.mark.parametrize("order", ["sec", "sce", "ecs", "ces"])
+def test_a_job_with_steps_cannot_both_emit_and_save_a_checkpoint_outside_steps(app, job_board, style, order):
+    @task(app, style)
+    async def flow(calls):
+        for deed in order:
+            if deed == "e":
+                calls.run.emit("tokens", 1)
+            else:
+                await (calls.step("first", int) if deed == "s" else calls.save_checkpoint(1))
+
+    assert "can't both emit and save a checkpoint" in refusal_of(app, job_board, flow.post(), order[0] == "s")
+
+
+def share_topic(run):
+    run.emit("tokens", 1)
+    with ThreadPoolExecutor(1) as pool:
+        # Nobody looks at its error.
+        pool.submit(run.emit, "tokens", 2)
+
+
+@pytest.mark.parametrize("is_step_first", [True, False])
+def test_two_threads_of_a_job_with_steps_cannot_share_a_topic_outside_steps(app, job_board, is_step_first):
     @app.task
     def flow():
-        run = jobboard.current()
-        if has_steps:
-            run.step("first", int)
-        run.emit("tokens", 1)
-        with ThreadPoolExecutor(1) as pool:
-            pool.submit(run.emit, "own", 2).result()
-            return str(pool.submit(run.emit, "tokens", 3).exception())
+        if is_step_first:
+            jobboard.current().step("first", int)
+        share_topic(jobboard.current())
+        if not is_step_first:
+            jobboard.current().step("first", int)
 
-    job = flow.post()
+    assert "from two threads" in refusal_of(app, job_board, flow.post(), is_step_first)
+
+
+def test_the_threads_of_a_plain_task_can_share_a_topic(app, job_board):
+    job = app.task(name="plain")(lambda: share_topic(jobboard.current())).post()
     job_board.run_until_idle(app)
-    assert ("from two threads" in job.result()) == has_steps
-    assert job_board.emitted(job, "tokens") == ([1] if has_steps else [1, 3])
-    assert job_board.emitted(job, "own") == [2]
+    assert job_board.emitted(job, "tokens") == [1, 2]
 
 
 def test_a_checkpoint_inside_a_step_leaves_the_values_before_that_step_counted(app, job_board):

@@ -124,7 +124,7 @@ func keptOutcome(job *JobInfo) *worker.Ending {
 }
 
 // SaveCheckpoint stores up to 64 KiB of JSON with the handler's job until it is complete, for [LoadCheckpoint].
-// The value must not be null. What the handler has emitted outside steps becomes final, which a job with steps refuses.
+// The value must not be null. What the handler has emitted outside steps becomes final; see [Emit] for jobs with steps.
 // After a wait has returned [ErrSuspended], it stores nothing, and returns that too.
 func SaveCheckpoint(ctx context.Context, value any) error {
 	s, problem := handlerScope(ctx, "SaveCheckpoint")

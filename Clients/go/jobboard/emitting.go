@@ -3,6 +3,7 @@ package jobboard
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/output"
@@ -17,8 +18,8 @@ import (
 //
 // If an attempt of a step or a job fails, followers learn that its values are void. A replay emits nothing again: outside steps,
 // it skips as many values as the earlier runs have emitted, for each topic and each index in [Parallel]. So keep the order of
-// such branches the same in all runs. Outside steps, a job with steps refuses a topic that two goroutines of your own share, and
-// a [SaveCheckpoint] after such values.
+// such branches the same in all runs. A job with steps is held if, outside steps, two goroutines of your own share a topic,
+// or it both emits and calls [SaveCheckpoint].
 //
 // After a wait has returned [ErrSuspended], it emits nothing, and returns that too.
 func Emit(ctx context.Context, topic string, value any) error {
@@ -42,9 +43,8 @@ func Emit(ctx context.Context, topic string, value any) error {
 			emitted.Series += "\n" + s.path
 		}
 		f.makeCore()
-		if f.isWorkflow() && s.isShared(topic) {
-			const text = "two goroutines of a job with steps can't share the topic %q outside steps; use Parallel, or a topic each"
-			return final(mistake{invalid(text, topic)})
+		if err = s.requireCountable(topic); err != nil {
+			return err
 		}
 		isNew, hasRoom := f.core.CountOutput(emitted.Series)
 		if !hasRoom {
@@ -59,15 +59,31 @@ func Emit(ctx context.Context, topic string, value any) error {
 	return nil
 }
 
-// isShared reports whether another goroutine has emitted to the topic in this scope. They run in another order each time, which
-// defeats the counts.
-func (s *scope) isShared(topic string) bool {
-	id := goroutineID()
+const withCheckpoint = "both emit and save a checkpoint outside steps; emit in a step"
+
+// requireCountable comes before a value outside steps. Goroutines run in another order each time.
+func (s *scope) requireCountable(topic string) error {
+	f, id := &s.run.flow, goroutineID()
 	if s.emitters == nil {
 		s.emitters = map[string]string{}
 	}
-	s.emitters[topic] = cmp.Or(s.emitters[topic], id)
-	return s.emitters[topic] != id
+	if s.emitters[topic] = cmp.Or(s.emitters[topic], id); s.emitters[topic] != id {
+		return f.uncountable(fmt.Sprintf("emit to %q from two goroutines outside steps; use Parallel, or a topic each", topic))
+	}
+	if f.hasSavedCheckpoint {
+		return f.uncountable(withCheckpoint)
+	}
+	return nil
+}
+
+// uncountable comes before something that would keep a replay from recognising the output. The caller holds the lock.
+func (f *workflow) uncountable(deed string) error {
+	reason := "a job with steps can't " + deed
+	if f.isWorkflow() {
+		return f.hold(reason)
+	}
+	f.barToSteps = reason
+	return nil
 }
 
 func checkTopic(topic string) error {
@@ -111,16 +127,13 @@ func (s *scope) openOutput() *sender {
 // finalizeOutput precedes a checkpoint outside steps. A later run may or may not pass the code before that, so a job with steps
 // couldn't tell which values are new.
 func (s *scope) finalizeOutput(ctx context.Context) (err error) {
-	const rule = "a job with steps can't save a checkpoint after it has emitted outside steps; emit in a step"
 	var sender *sender
 	f := &s.run.flow
 	f.locked(func() {
-		switch {
-		case f.core == nil || !f.core.HasCountedOutput():
-		case f.isWorkflow():
-			err = final(mistake{invalid(rule)})
-		default:
-			f.barToSteps = rule
+		if f.hasSavedCheckpoint = true; f.core == nil || !f.core.HasCountedOutput() {
+			return
+		}
+		if err = f.uncountable(withCheckpoint); err == nil {
 			sender = s.openOutput()
 			f.core.RestartOutputCounts()
 		}

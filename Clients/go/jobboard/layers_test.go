@@ -92,7 +92,7 @@ func TestTheCoresHaveNoClockGoroutineLockOrRandomness(t *testing.T) {
 	}
 }
 
-// goroutineID is the exception, and serves only jobs with unrecorded errors.
+// goroutineID is the exception, and serves only jobs with unrecorded errors, and values outside steps.
 func TestNothingElseTellsGoroutinesApart(t *testing.T) {
 	for _, file := range sourceFiles(t) {
 		found := regexp.MustCompile(`runtime\.(Stack|Caller)`).FindAll(file.text, -1)

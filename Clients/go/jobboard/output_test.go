@@ -204,45 +204,40 @@ func TestValuesBeforeACheckpointOrAStoredOutcomeStay(t *testing.T) {
 	equal(t, followed(it.ctx, handle, "words"), "saved unsaved (void) last (end)")
 }
 
-func TestAJobWithStepsRefusesACheckpointAfterValuesOutsideSteps(t *testing.T) {
-	for _, isStepFirst := range []bool{true, false} {
+func TestAJobWithStepsRefusesOutputThatNoReplayCouldRecognise(t *testing.T) {
+	const checkpoint, shared = "can't both emit and save a checkpoint", "from two goroutines"
+	// A step, an emit, a checkpoint, and an emit in another goroutine. Their errors are dropped.
+	for order, rule := range map[string]string{
+		"sec": checkpoint, "sce": checkpoint, "ecs": checkpoint, "ces": checkpoint, "seg": shared, "egs": shared, "egc": "",
+	} {
 		ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
-			if isStepFirst {
-				if err := nap(ctx, "first"); err != nil {
-					return nil, err
+			for _, deed := range order {
+				switch deed {
+				case 's':
+					_, _ = jobboard.Step(ctx, "first", func(context.Context) (int, error) { return 0, nil })
+				case 'e':
+					_ = jobboard.Emit(ctx, "words", 1)
+				case 'c':
+					_ = jobboard.SaveCheckpoint(ctx, 1)
+				default:
+					ended := make(chan error)
+					go func() { ended <- jobboard.Emit(ctx, "words", 2) }()
+					<-ended
 				}
 			}
-			say(ctx, 1)
-			if err := jobboard.SaveCheckpoint(ctx, 1); err != nil {
-				return nil, err
-			}
-			return nil, nap(ctx, "pause")
+			return nil, nil
 		})
+		if rule == "" {
+			equal(t, followed(ctx, handle, "words"), "1 2 (end)")
+			continue
+		}
 		found := when(ctx, t, handle, isHeldOrOver)
-		equal(t, isHeld(found), isStepFirst)
+		equal(t, isHeld(found), order[0] == 's')
 		reason := found.LastFailure
 		if isHeld(found) {
 			reason = found.Held.Reason
 		}
-		equal(t, strings.Contains(reason, "can't save a checkpoint after it has emitted outside steps"), true)
-	}
-}
-
-func TestTwoGoroutinesShareATopicOutsideStepsOnlyInAJobWithoutSteps(t *testing.T) {
-	for hasSteps, expected := range map[bool]string{true: "1 true (end)", false: "1 2 false (end)"} {
-		ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
-			if hasSteps {
-				if err := nap(ctx, "first"); err != nil {
-					return nil, err
-				}
-			}
-			say(ctx, 1)
-			ended := make(chan error)
-			go func() { ended <- jobboard.Emit(ctx, "words", 2) }()
-			say(ctx, <-ended != nil)
-			return nil, nil
-		})
-		equal(t, followed(ctx, handle, "words"), expected)
+		equal(t, strings.Contains(reason, rule), true)
 	}
 }
 

@@ -30,7 +30,7 @@ type scope struct {
 	// path has the indexes that lead to a branch of Parallel, to count its output. failedForks counts its failed calls of that.
 	path        string
 	failedForks int
-	// emitters has the first goroutine that has emitted to each topic, once the job has steps.
+	// emitters has the first goroutine that has emitted to each topic outside steps.
 	emitters map[string]string
 	// hasOutwaited is set once a wait has lasted beyond the deadline of its context.
 	hasOutwaited bool

@@ -42,6 +42,8 @@ type workflow struct {
 	// hasAsked is set by the first step or wait. barToSteps says why none may follow what the handler has done before.
 	hasAsked   bool
 	barToSteps string
+	// hasSavedCheckpoint is set by one outside steps.
+	hasSavedCheckpoint bool
 	// halted is the ending of a run that is being unwound.
 	halted *worker.Ending
 	// hasHaltedInStep is set once the function of a step has been interrupted by that. Its error then says nothing of the step.

@@ -130,7 +130,7 @@ export interface Run<Input = unknown> {
    *
    * If a step or a plain job is tried again, readers learn that the failed attempt's values are void. Outside steps, a later run
    * skips as many values on each topic as earlier ones have emitted, so every run must emit them in the same order.
-   * A job with steps refuses a checkpoint after such values.
+   * A job with steps is held if it also saves a checkpoint there.
    */
   emit(topic: string, value: unknown): void;
 

@@ -127,19 +127,20 @@ test("a lost claim emits nothing more, and its values since the last checkpoint 
   );
 });
 
-test("a job with steps refuses a checkpoint after values outside steps", async () => {
+test("a job with steps can't both emit and save a checkpoint outside steps", async () => {
   const { app, board } = setUp();
-  const task = app.task("export", async (isStepFirst: boolean, run) => {
-    if (isStepFirst) await run.step("first", () => 0);
-    run.emit("rows", 1);
-    await run.saveCheckpoint(1);
-    await run.sleep("pause", 0);
+  const task = app.task("export", async (order: string, run) => {
+    for (const deed of order) {
+      if (deed === "e") run.emit("rows", 1);
+      else await (deed === "s" ? run.step("first", () => 0) : run.saveCheckpoint(1));
+    }
   });
-  const [held, trashed] = [await task.post(true), await task.post(false)];
-  await board.runUntilIdle();
-  const rule = /can't save a checkpoint after it has emitted outside steps/;
-  assert.match((await held.get()).held?.reason ?? "", rule);
-  assert.match((await trashed.get()).lastFailure ?? "", rule);
+  for (const order of ["sec", "sce", "ecs", "ces"]) {
+    const job = await task.post(order);
+    await board.runUntilIdle();
+    const { held, lastFailure } = await job.get();
+    assert.match((order[0] === "s" ? held?.reason : lastFailure) ?? "", /can't both emit and save a checkpoint/);
+  }
 });
 
 test("a checkpoint inside a step leaves the values before that step counted", async () => {

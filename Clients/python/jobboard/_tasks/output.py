@@ -42,8 +42,6 @@ class Output:
         #: A finalizer or a signal handler may log while its thread has this.
         self._lock = threading.RLock()
         self._emitted = Emitted(job)
-        #: For each topic that the run has emitted to outside steps, the thread that did so first.
-        self.emitters: dict[str, threading.Thread] = {}
         self._buffer: deque[_Value] = deque()
         self._bytes = 0
         #: How many values the run has emitted.
@@ -69,7 +67,6 @@ class Output:
             if self._emitted.count(topic):
                 self.has_open_values = self._is_unmarked = True
                 self._append(_Value(output.item(topic, text, None), (topic, self._emitted.counts[topic])))
-            self.emitters.setdefault(topic, threading.current_thread())
         self._wake()
 
     def _append(self, value: _Value) -> None:

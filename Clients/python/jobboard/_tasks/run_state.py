@@ -67,6 +67,8 @@ class RunState:
     has_met_loss = False
     #: The task has asked for a step or wait.
     _has_asked = False
+    #: It has saved a checkpoint outside steps.
+    has_saved_checkpoint = False
     #: Why no step may follow what it has done before that.
     _bar_to_steps: str | None = None
     #: The error for a step after that. It trashes the job even if the task catches it, since the step's work is not done.
@@ -132,6 +134,11 @@ class RunState:
     @property
     def has_steps(self) -> bool:
         return self.has_progressed or has_steps(self.job)
+
+    @Lazy
+    def emitters(self) -> dict[str, threading.Thread]:
+        """For each topic that the run has emitted to outside steps, the thread that did so first."""
+        return {}
 
     @Lazy
     def threads(self) -> set[object]:
@@ -204,22 +211,22 @@ class RunState:
             self.hold(str(error))
 
     @property
-    def is_workflow(self) -> bool:
+    def _is_workflow(self) -> bool:
         return self._has_asked or self.has_steps
 
     def note_post(self, what: str) -> None:
         """Before a post or a signal outside a step, which only a plain task may send."""
         if self.is_outside_task:
             return
-        if self.is_workflow:
+        if self._is_workflow:
             self.has_tried_write = True
             self._raise_refusal(f"every run of a workflow would repeat {what} outside a step; {_POST_ADVICE}")
         self._bar_to_steps = f"follows {what} outside a step, which every run would repeat; {_POST_ADVICE}"
 
     def note_uncountable(self, deed: str) -> None:
         """Before something that would keep a replay from recognising the output."""
-        if self.is_workflow:
-            self._raise_refusal(f"a job with steps can't {deed}")
+        if self._is_workflow:
+            self.hold(f"a job with steps can't {deed}")
         self._bar_to_steps = f"is refused, since a job with steps can't {deed}"
 
     def _raise_refusal(self, problem: str) -> None:

@@ -23,6 +23,7 @@ from jobboard._tasks.checkpoint import VALUE
 from jobboard._tasks.run_state import RunState
 from jobboard._worker.logs import log
 from jobboard._worker.run import Run
+from jobboard._workflows import emitting
 from jobboard._workflows.context import Context
 from jobboard._workflows.holds import HoldJob, reason_to_hold
 from jobboard._workflows.journal import Journal, new_step
@@ -82,6 +83,7 @@ class _Context(Context):
         pass
 
     def save_checkpoint(self, value: Any) -> None:
+        emitting.before_checkpoint(self._state, self._workflow if self._is_workflow else None)
         self._state.checkpoint.members = self._state.checkpoint.members | {VALUE: copied(value, "the checkpoint")}
 
 

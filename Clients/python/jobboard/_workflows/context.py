@@ -267,8 +267,9 @@ class Context:
         If a step fails, or a run ends before its next step, wait or checkpoint, readers are told that those values are void.
         Outside steps, a later run skips as many values of each topic as earlier runs have emitted, so emit the same ones there.
 
-        So a job with steps refuses a checkpoint after such values, and a topic that two threads share outside steps. A thread
-        without its step's context, as from `contextvars.copy_context().run`, emits for the only open step if there is one.
+        A job with steps is held if it also saves a checkpoint there, or if two threads share a topic.
+
+        Give a thread its step's context with `contextvars.copy_context().run`, or it emits for the only open step, if any.
         """
         self._emit(output.checked_topic(topic), output.encoded(value))
 

@@ -10,6 +10,8 @@ from jobboard._tasks.run_state import RunState
 from jobboard._workflows.running_step import RunningStep, running_step
 from jobboard._workflows.workflow import Workflow
 
+_CHECKPOINT = "both emit and save a checkpoint outside steps; emit in a step"
+
 
 def _step_of(workflow: Workflow | None) -> RunningStep | None:
     """A thread without the run's context works for the only open step, unless it or that step's thread is a parallel branch."""
@@ -22,25 +24,33 @@ def _step_of(workflow: Workflow | None) -> RunningStep | None:
 
 
 def before_checkpoint(state: RunState, workflow: Workflow | None) -> None:
-    """The next run goes on from here. But after a checkpoint inside a step, it repeats the code before that step."""
-    if state.output is not None and _step_of(workflow) is None:
-        if state.output.emitters:
-            state.note_uncountable("save a checkpoint after it has emitted outside steps; emit in a step")
-        state.output.finalize()
+    """A plain task goes on from here. A workflow may or may not, so it couldn't tell which values are new."""
+    if _step_of(workflow) is None:
+        state.has_saved_checkpoint = True
+        if state.emitters:
+            state.note_uncountable(_CHECKPOINT)
+        if state.output is not None:
+            state.output.finalize()
+
+
+def _require_countable(state: RunState, topic: str) -> None:
+    if state.has_saved_checkpoint:
+        state.note_uncountable(_CHECKPOINT)
+    # Threads run in another order each time.
+    if state.emitters.setdefault(topic, thread := threading.current_thread()) is not thread:
+        state.note_uncountable(f"emit to {topic!r} from two threads outside steps; emit in a step, or use a topic each")
 
 
 def emit(state: RunState, workflow: Workflow | None, topic: str, text: bytes) -> None:
+    step = _step_of(workflow)
+    if step is None and topic != LOG and not state.is_suspending:
+        _require_countable(state, topic)
     if state.is_check or state.is_lost:
         return
-    step = _step_of(workflow)
     if topic == LOG:
         state.open_output().add(topic, text, None if step is None else step.name)
     elif step is not None:
         state.open_output().add(topic, text, step.name, lambda: step.is_running)
     # The next run isn't unwound at this point, so it would skip another value in place of this one.
     elif not state.is_suspending:
-        output, thread = state.open_output(), threading.current_thread()
-        # Threads run in another order each time, which defeats the counts.
-        if output.emitters.get(topic, thread) is not thread and state.is_workflow:
-            state.note_uncountable(f"emit to {topic!r} from two threads outside steps; emit in a step, or use a topic each")
-        output.add_outside_steps(topic, text)
+        state.open_output().add_outside_steps(topic, text)

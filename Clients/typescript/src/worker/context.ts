@@ -33,6 +33,8 @@ interface ContextHost extends Host {
   readonly workflow: Workflow;
   readonly checkpoints: CheckpointWriter;
   emit(value: Emitted): void;
+  /** Throws if a replay could not recognise a value outside steps. */
+  requireCountable(): void;
   followUp(job: NewJob): void;
   nextRound(details: unknown): NewJob;
 }
@@ -109,6 +111,7 @@ export class Context implements Run {
     } else if (step || topic === LOG_TOPIC) execution.emit({ topic, text, step: step?.name });
     // No later run would emit it at this point, so it must not be counted.
     else if (!execution.isUnwinding) {
+      execution.requireCountable();
       const count = replay.emit(topic);
       if (count !== undefined) execution.emit({ topic, text, step: undefined, count });
     }

@@ -47,6 +47,8 @@ export class Execution implements Host {
   /** What the handler has done outside a step, as a plain task. */
   #effect: Effect | undefined;
   #followUps: FollowUp[] | undefined;
+  /** Outside steps. */
+  #hasSavedCheckpoint = false;
   #isInMiddleware = false;
   #hasReturned = false;
   #open = 0;
@@ -157,10 +159,17 @@ export class Execution implements Host {
     this.#observer.emit(value);
   }
 
+  /** Before a value outside steps, or a checkpoint after one. */
+  requireCountable(): void {
+    if (this.#hasSavedCheckpoint) this.#effect = checkWrite("checkpoint", this, this.#steps) ?? this.#effect;
+  }
+
   finalizeOutput(): Promise<void> | undefined {
     // After a checkpoint inside a step, the next run repeats the code before that step.
-    if (!this.#steps || this.#steps.steps.caller?.step || !this.#steps.replay.hasCounts) return undefined;
-    this.#effect = checkWrite("checkpoint", this, this.#steps) ?? this.#effect;
+    if (this.#steps?.steps.caller?.step) return undefined;
+    this.#hasSavedCheckpoint = true;
+    if (!this.#steps?.replay.hasCounts) return undefined;
+    this.requireCountable();
     this.#steps.replay.restartCounts();
     return this.#observer.openOutput?.().finalize();
   }

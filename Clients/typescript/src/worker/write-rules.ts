@@ -8,7 +8,7 @@ import type { Host } from "../workflow/host.js";
 import type { Workflow } from "../workflow/workflow.js";
 import type { Write } from "../writes.js";
 
-/** Only a checkpoint after values outside steps counts: a later run may or may not pass the code that has emitted them. */
+/** A checkpoint counts only in a run that emits outside steps: a later run may or may not pass the code before it. */
 export type Effect = Exclude<Write, "other"> | "checkpoint";
 
 const REMEDIES = {
@@ -18,7 +18,7 @@ const REMEDIES = {
 
 export const outsideStep = (write: Effect): JobboardError =>
   write === "checkpoint"
-    ? invalid("a job with steps can't save a checkpoint after it has emitted outside steps; emit in a step")
+    ? invalid("a job with steps can't both emit and save a checkpoint outside steps; emit in a step")
     : invalid(`a ${write} outside a step would be repeated by each run; ${REMEDIES[write]}`);
 
 /** Refuses a workflow's post or signal outside a step. It returns that of a plain task, which no step may follow. */
@@ -32,6 +32,9 @@ export function checkWrite(
   if (!steps?.hasAsked && !hasSteps(host.claimed)) return write;
   const refusal = misuse(outsideStep(write));
   const { workflow } = host;
-  if (workflow.replay.journal.lacksErrors) void workflow.hold(`${refusal.message}. Skip that step for this job with run.version`);
+  if (write === "checkpoint") void workflow.hold(refusal.message);
+  else if (workflow.replay.journal.lacksErrors) {
+    void workflow.hold(`${refusal.message}. Skip that step for this job with run.version`);
+  }
   throw refusal;
 }

@@ -47,21 +47,31 @@ extension Replay {
         return false
     }
 
-    static let ruleOfCheckpoints = "a job with steps can't save a checkpoint after it has emitted outside steps; emit in a step"
+    private static let withCheckpoint = "both emit and save a checkpoint outside steps; emit in a step"
 
     /// The handler saves a checkpoint outside steps. A later run may or may not pass the code before that, so it couldn't tell
     /// which values are new. Returns why it must not.
     mutating func refusalOfCheckpoint() -> String? {
-        guard !progress.emitters.isEmpty else { return nil }
-        guard !claim.hasSteps, !progress.hasAsked else { return Self.ruleOfCheckpoints }
-        progress.hasFinishedOutput = true
-        return nil
+        progress.hasSavedCheckpoint = true
+        return progress.emitters.isEmpty ? nil : refusal(ofUncountable: Self.withCheckpoint)
     }
 
-    /// Why this task must not emit to the topic outside steps. Tasks run in another order each time, which defeats the counts.
-    func refusalOfValue(on topic: String, from origin: Origin) -> String? {
-        guard let first = progress.emitters[topic], first != origin.task, claim.hasSteps || progress.hasAsked else { return nil }
-        return "two tasks of a job with steps can't share the topic '\(topic)' outside steps; emit in a step, or use a topic each"
+    /// Why this task must not emit to the topic outside steps. Tasks run in another order each time.
+    mutating func refusalOfValue(on topic: String, from origin: Origin) -> String? {
+        if progress.hasSavedCheckpoint { return refusal(ofUncountable: Self.withCheckpoint) }
+        guard let first = progress.emitters[topic], first != origin.task else { return nil }
+        return refusal(ofUncountable: "emit to '\(topic)' from two tasks outside steps; emit in a step, or use a topic each")
+    }
+
+    /// Holds a job with steps, since the handler may drop the error.
+    private mutating func refusal(ofUncountable deed: String) -> String? {
+        let reason = "a job with steps can't \(deed)"
+        guard claim.hasSteps || progress.hasAsked else {
+            progress.barToSteps = reason
+            return nil
+        }
+        end(with: .hold(reason))
+        return reason
     }
 
     /// The run has emitted outside steps, so the cluster adds a mark with these counts to its next step.

@@ -9,7 +9,7 @@ import BoardRules
 struct Replay: Sendable {
     /// Where in the handler a request comes from.
     struct Origin: Sendable {
-        /// Only equality matters, and only to `UnrecordedErrors` and `WaitMatcher`.
+        /// Only equality matters. A later task may get the number of one that has ended.
         let task: Int
         var isInsideStep = false
     }
@@ -58,8 +58,10 @@ struct Replay: Sendable {
         var hasWritten = false
         /// For each topic that it has emitted to outside steps, the task that did so first.
         var emitters: [String: Int] = [:]
-        /// It has saved a checkpoint after such values.
-        var hasFinishedOutput = false
+        /// It has saved a checkpoint outside steps.
+        var hasSavedCheckpoint = false
+        /// Why its output allows no step.
+        var barToSteps: String?
         /// The handler has got a cancellation in place of an outcome.
         var hasCancelledRequest = false
         /// For each task, the offsets of the earlier runs' steps that it has asked for.
@@ -129,8 +131,8 @@ struct Replay: Sendable {
             end(with: .reject("the handler has posted or signalled before its step '\(name)'; \(Self.adviceOnWrites)"))
             throw .ended
         }
-        guard !progress.hasFinishedOutput else {
-            end(with: .reject("the step '\(name)' follows a checkpoint, and \(Self.ruleOfCheckpoints)"))
+        if let reason = progress.barToSteps {
+            end(with: .reject("the step '\(name)' is refused, since \(reason)"))
             throw .ended
         }
         progress.hasAsked = true

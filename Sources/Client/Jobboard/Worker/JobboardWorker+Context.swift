@@ -43,8 +43,8 @@ extension JobboardWorker {
         /// Stores a checkpoint that is given as JSON text; empty removes it. The results of steps stay.
         public func saveCheckpoint(json: [UInt8]) async throws(JobboardError) {
             guard !steps.isUnwinding else { throw JobboardError(.notClaimed, "job \(job.id) is being suspended") }
-            guard !steps.loop.isChecking else { return }
             if let error = await steps.flushBeforeCheckpoint() { throw error }
+            guard !steps.loop.isChecking else { return }
             try await checkpoints.save(json)
         }
 

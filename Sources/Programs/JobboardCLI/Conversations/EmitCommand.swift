@@ -14,7 +14,7 @@ struct EmitCommand: AsyncParsableCommand {
             A replay emits nothing again, and what a failed attempt has emitted becomes void. A value has at most 64 KiB; a \
             longer one is left out, and the exit code is 2. Output that can't be delivered causes only a warning.
 
-            A script that has steps must emit inside one if it does so in the background, or before a checkpoint.
+            A script that has steps must emit inside one if it does so in the background, or saves checkpoints outside steps.
 
             Examples:
               jobboard emit status --value '{"packed":3}'

@@ -38,15 +38,21 @@ extension ScriptRun {
     /// Before a checkpoint, from which the next run goes on without emitting the earlier values again. One inside a step
     /// is about that step alone.
     func finishOutput() async throws(CommandFailure) {
-        guard !isInStep, let folder, ScriptOutput(credential, saved: folder.contents(of: .output)).hasCounts else { return }
-        try folder.requireNoSteps(to: "save a checkpoint after it has emitted outside steps")
+        guard !isInStep, let folder else { return }
+        // Without its folder, a script can't emit either.
+        try? folder.add([], to: .checkpointed)
+        guard ScriptOutput(credential, saved: folder.contents(of: .output)).hasCounts else { return }
+        try folder.requireNoSteps(to: Self.withCheckpoint)
         await changeOutput { $0.finish() }
     }
 
+    private static let withCheckpoint = "both emit and save a checkpoint outside steps"
+
     /// Before a value. Background processes run in another order each time, so a replay couldn't tell which values are new.
     func requireCountable() throws(CommandFailure) {
-        guard Self.isInBackground, !isInStep, let folder, !folder.hasEnding, folder.hasSteps else { return }
-        try folder.requireNoSteps(to: "emit from the background outside steps")
+        guard !isInStep, let folder, !folder.hasEnding else { return }
+        if folder.has(.checkpointed) { try folder.requireNoSteps(to: Self.withCheckpoint) }
+        if Self.isInBackground { try folder.requireNoSteps(to: "emit from the background outside steps") }
     }
 
     private func mayEmit(in folder: RunFolder, isLog: Bool) -> Bool {

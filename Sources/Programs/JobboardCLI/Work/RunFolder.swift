@@ -43,6 +43,8 @@ struct RunFolder: Sendable {
         case posted
         /// Why its output allows no step.
         case uncounted
+        /// It has saved a checkpoint outside steps.
+        case checkpointed
         /// Why the job has to be trashed, whatever the script does next.
         case trashed
         /// The error of a step, in a job with unrecorded errors. It holds the job if the script then fails.

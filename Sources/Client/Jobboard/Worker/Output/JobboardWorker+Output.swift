@@ -10,7 +10,7 @@ extension JobboardWorker.Context {
     ///
     /// A replay emits nothing again. If a step or a job without steps is tried again, readers learn that the values of the failed
     /// attempt are void. Outside steps, a replay skips as many values of each topic as earlier runs have emitted. So those must
-    /// be the same in each run. A job with steps is held if two tasks share a topic there, or a checkpoint follows such values.
+    /// be the same in each run. A job with steps is held if two tasks share a topic there, or if it also saves a checkpoint.
     /// - Parameter topic: 1 to 255 bytes without control characters, and not beginning with `$`.
     /// - Throws: `too_large` beyond 64 KiB of JSON; `invalid_argument`. Only this value is lost.
     public func emit(_ topic: String, _ value: some Encodable) throws(JobboardError) {

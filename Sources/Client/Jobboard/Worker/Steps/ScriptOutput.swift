@@ -31,7 +31,7 @@ package struct ScriptOutput: Sendable {
         try buffer.append(EmitRequest.Value(OutputEntry.logTopic, json: line.json, step: step))
     }
 
-    /// Whether the run has emitted outside steps since its last checkpoint.
+    /// Whether the job has emitted outside steps since its last checkpoint.
     package var hasCounts: Bool { !buffer.tally.counts.isEmpty }
 
     /// Makes the values outside steps final.
