@@ -1,6 +1,7 @@
+import TestSupport
 import Testing
 
-@Suite struct EmptyBodyTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct EmptyBodyTests {
     /// Some clients and proxies send every PUT in chunks.
     @Test(arguments: ["", "Content-Type: application/json\r\n", "Content-Type: text/plain\r\n"])
     func `an empty chunked body is no body`(type: String) async throws {
