@@ -149,17 +149,17 @@ BACKGROUND = "jobboard emit rows --value 1 & wait"
         (f"{STEP}; {BACKGROUND}", "held", "can't emit from the background"),
         (f"{STEP}; (echo 1 | jobboard emit rows --lines) & wait", "held", "can't emit from the background"),
     ],
+    ids=range(6),
 )
-def test_a_script_with_steps_refuses_output_that_no_replay_could_recognise(
-    node: Board, script: str, key: str, problem: str
-) -> None:
+def test_uncountable_output_is_refused(node: Board, script: str, key: str, problem: str) -> None:
     job = post(node, "export")
     with working(node, script):
-        assert problem in str(until(node, job, key)[key])
+        found = until(node, job, key) if key == "held" else until(node, job, "state", "TRASHED")
+    assert problem in str(found[key])
 
 
-@pytest.mark.parametrize("script", [CHECKPOINT, BACKGROUND, "jobboard step run all -- jobboard emit rows --value 1 & wait"])
-def test_a_script_emits_freely_without_steps_or_inside_one(node: Board, script: str) -> None:
+@pytest.mark.parametrize("script", [CHECKPOINT, BACKGROUND, f"jobboard step run all -- {BACKGROUND}"], ids=range(3))
+def test_plain_scripts_and_steps_emit(node: Board, script: str) -> None:
     job = post(node, "export")
     with working(node, f"{{ {script}; }} >/dev/null"):
         assert node.succeed("follow", job, "rows").stdout == "1\n"

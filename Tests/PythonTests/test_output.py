@@ -129,15 +129,13 @@ def test_what_a_failed_attempt_has_emitted_is_void(app, job_board, direct, logge
             return 1 / (len(tries) - 1)
 
         await calls.step("think", think)
-        calls.run.emit("tokens", "saved" if calls.run.checkpoint is None else "resumed")
-        await calls.save_checkpoint(1)
         calls.run.emit("tokens", "last")
         return 1 / calls.run.job.failures
 
     job = flow.post()
     job_board.run_until_idle(app)
-    assert entries(job) == [1, "void", 2, "saved", "last", "void", "resumed", "last"]
-    assert job_board.emitted(job, "tokens") == [2, "saved", "resumed", "last"]
+    assert entries(job) == [1, "void", 2, "last", "void", "last"]
+    assert job_board.emitted(job, "tokens") == [2, "last"]
     first, void, second, *rest = job.follow("tokens", with_end=True)
     assert void.voids(first) and not void.voids(second) and (rest[-1].kind, rest[-1].state) == ("end", "COMPLETE")
     assert list(job.follow("tokens", after=second.position)) == rest[:-1]

@@ -210,34 +210,36 @@ func TestAJobWithStepsRefusesOutputThatNoReplayCouldRecognise(t *testing.T) {
 	for order, rule := range map[string]string{
 		"sec": checkpoint, "sce": checkpoint, "ecs": checkpoint, "ces": checkpoint, "seg": shared, "egs": shared, "egc": "",
 	} {
-		ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
-			for _, deed := range order {
-				switch deed {
-				case 's':
-					_, _ = jobboard.Step(ctx, "first", func(context.Context) (int, error) { return 0, nil })
-				case 'e':
-					_ = jobboard.Emit(ctx, "words", 1)
-				case 'c':
-					_ = jobboard.SaveCheckpoint(ctx, 1)
-				default:
-					ended := make(chan error)
-					go func() { ended <- jobboard.Emit(ctx, "words", 2) }()
-					<-ended
+		t.Run(order, func(t *testing.T) {
+			ctx, handle := runOne(t, func(ctx context.Context, _ *job) (any, error) {
+				for _, deed := range order {
+					switch deed {
+					case 's':
+						_, _ = jobboard.Step(ctx, "first", func(context.Context) (int, error) { return 0, nil })
+					case 'e':
+						_ = jobboard.Emit(ctx, "words", 1)
+					case 'c':
+						_ = jobboard.SaveCheckpoint(ctx, 1)
+					default:
+						ended := make(chan error)
+						go func() { ended <- jobboard.Emit(ctx, "words", 2) }()
+						<-ended
+					}
 				}
+				return nil, nil
+			})
+			if rule == "" {
+				equal(t, followed(ctx, handle, "words"), "1 2 (end)")
+				return
 			}
-			return nil, nil
+			found := when(ctx, t, handle, isHeldOrOver)
+			equal(t, isHeld(found), order[0] == 's')
+			reason := found.LastFailure
+			if isHeld(found) {
+				reason = found.Held.Reason
+			}
+			equal(t, strings.Contains(reason, rule), true)
 		})
-		if rule == "" {
-			equal(t, followed(ctx, handle, "words"), "1 2 (end)")
-			continue
-		}
-		found := when(ctx, t, handle, isHeldOrOver)
-		equal(t, isHeld(found), order[0] == 's')
-		reason := found.LastFailure
-		if isHeld(found) {
-			reason = found.Held.Reason
-		}
-		equal(t, strings.Contains(reason, rule), true)
 	}
 }
 

@@ -19,6 +19,7 @@ import { isMark } from "../workflow/core/steps.js";
 import type { Host } from "../workflow/host.js";
 import type { Workflow } from "../workflow/workflow.js";
 import type { Emitted } from "./output-buffer.js";
+import type { Effects } from "./write-rules.js";
 
 const PROGRESS_BYTES = 1 << 10;
 
@@ -32,9 +33,8 @@ interface ContextHost extends Host {
   readonly failures: number;
   readonly workflow: Workflow;
   readonly checkpoints: CheckpointWriter;
+  readonly effects: Effects;
   emit(value: Emitted): void;
-  /** Throws if a replay could not recognise a value outside steps. */
-  requireCountable(): void;
   followUp(job: NewJob): void;
   nextRound(details: unknown): NewJob;
 }
@@ -111,7 +111,7 @@ export class Context implements Run {
     } else if (step || topic === LOG_TOPIC) execution.emit({ topic, text, step: step?.name });
     // No later run would emit it at this point, so it must not be counted.
     else if (!execution.isUnwinding) {
-      execution.requireCountable();
+      execution.effects.beforeValue();
       const count = replay.emit(topic);
       if (count !== undefined) execution.emit({ topic, text, step: undefined, count });
     }

@@ -26,7 +26,7 @@ import { throughMiddleware, throughStepMiddleware } from "./middleware.js";
 import type { Observer, Surroundings } from "./observer.js";
 import type { Emitted } from "./output-buffer.js";
 import { mayBeCompensated } from "./wind-ups.js";
-import { checkWrite, type Effect, outsideStep } from "./write-rules.js";
+import { Effects, outsideStep } from "./write-rules.js";
 
 /** Open steps get this long after the handler has failed. They may be waiting for the part that has failed. */
 const STEP_GRACE = 60_000;
@@ -44,11 +44,8 @@ export class Execution implements Host {
   #controller: AbortController | undefined;
   #steps: Workflow | undefined;
   #checkpoints: CheckpointWriter | undefined;
-  /** What the handler has done outside a step, as a plain task. */
-  #effect: Effect | undefined;
+  #effects: Effects | undefined;
   #followUps: FollowUp[] | undefined;
-  /** Outside steps. */
-  #hasSavedCheckpoint = false;
   #isInMiddleware = false;
   #hasReturned = false;
   #open = 0;
@@ -159,19 +156,8 @@ export class Execution implements Host {
     this.#observer.emit(value);
   }
 
-  /** Before a value outside steps, or a checkpoint after one. */
-  requireCountable(): void {
-    if (this.#hasSavedCheckpoint) this.#effect = checkWrite("checkpoint", this, this.#steps) ?? this.#effect;
-  }
-
   finalizeOutput(): Promise<void> | undefined {
-    // After a checkpoint inside a step, the next run repeats the code before that step.
-    if (this.#steps?.steps.caller?.step) return undefined;
-    this.#hasSavedCheckpoint = true;
-    if (!this.#steps?.replay.hasCounts) return undefined;
-    this.requireCountable();
-    this.#steps.replay.restartCounts();
-    return this.#observer.openOutput?.().finalize();
+    return this.effects.beforeCheckpoint() ? this.#observer.openOutput?.().finalize() : undefined;
   }
 
   throughStepMiddleware(name: string, number: number, start: () => Promise<unknown>): Promise<unknown> | undefined {
@@ -224,13 +210,14 @@ export class Execution implements Host {
 
   /** The handler is about to write through an app. */
   protected checkWrite(write: Write): void {
-    this.#effect = checkWrite(write, this, this.#steps) ?? this.#effect;
+    this.effects.check(write);
   }
 
   beginWorkflow(): void {
-    if (!this.#effect) return;
-    const error = outsideStep(this.#effect);
-    this.#observer.timedOut(trash(`the task has asked for a step or wait after its ${this.#effect}: ${error.message}`), error);
+    const effect = this.#effects?.last;
+    if (!effect) return;
+    const error = outsideStep(effect);
+    this.#observer.timedOut(trash(`the task has asked for a step or wait after its ${effect}: ${error.message}`), error);
     throw error;
   }
 
@@ -254,6 +241,11 @@ export class Execution implements Host {
   get workflow(): Workflow {
     this.#steps ??= new Workflow(this);
     return this.#steps;
+  }
+
+  get effects(): Effects {
+    this.#effects ??= new Effects(this, () => this.#steps);
+    return this.#effects;
   }
 
   get checkpoints(): CheckpointWriter {
