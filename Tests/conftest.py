@@ -11,6 +11,8 @@ from jobboard._nodes import TIMEOUT
 
 inherited.reset()
 _ALWAYS = ("_open_whole", "_opens_whole")
+#: Even their short tests start many processes.
+_IN_TURNS = ("BackupTests", "CeleryTests", "FlowTests", "MemberTests", "SecurityTests", "WorldTests")
 _BUILT = Path(__file__).parents[1] / ".build/debug/jobboard"
 os.environ["JOBBOARD"] = os.environ["JOBBOARD_PROGRAM"] = os.path.abspath(os.environ.get("JOBBOARD") or _BUILT)
 # A busy machine must not cause elections. A killed leader is noticed at once anyway.
@@ -19,7 +21,7 @@ SETTINGS["election_timeout_ms"] = 3000
 
 def pytest_addoption(parser):
     parser.addoption("--slice", default="1/1", metavar="K/N", help="of the selected tests, every Nth, starting with the Kth")
-    parser.addoption("--rotation", metavar="K/N", help="run the long tests of only every Nth file, starting with the Kth")
+    parser.addoption("--rotation", metavar="K/N", help="the Kth of N turns, which together run all tests")
 
 
 @pytest.hookimpl(trylast=True)
@@ -31,7 +33,10 @@ def pytest_collection_modifyitems(config, items):
         # By files, since their tests share nodes. That the releases' clusters open whole is checked on every change.
         long = {item for item in items if item.get_closest_marker("long") and not item.name.endswith(_ALWAYS)}
         chosen = sorted({item.path for item in long})[number - 1 :: count]
-        items[:] = [item for item in items if item not in long or item.path in chosen]
+        costly = {item for item in items if item.path.parent.name in _IN_TURNS and item not in long}
+        halved = sorted({item.path for item in costly})[number % 2 :: 2]
+        left_out = {item for item in long if item.path not in chosen} | {item for item in costly if item.path not in halved}
+        items[:] = [item for item in items if item not in left_out]
 
 
 def pytest_ignore_collect(collection_path, config):

@@ -19,7 +19,7 @@ def collected(*options):
 
 
 @pytest.mark.long
-def test_a_rotation_has_each_long_test_once_and_all_the_others():
+def test_a_rotation_has_each_long_test_once_and_the_others_at_least_every_second_turn():
     def tests(markers, *options):
         return set(collected("-m", markers, *options, "Tests/ReleasedTests", "Tests/SecurityTests"))
 
@@ -27,7 +27,9 @@ def test_a_rotation_has_each_long_test_once_and_all_the_others():
     rotated = {test for test in long if not re.search(r"test_stored\.py::.*_opens?_whole$", test)}
     turns = [tests("not proof", f"--rotation={number}/4") for number in range(1, 5)]
     assert len(long - rotated) >= 3
-    assert all(each - rotated == whole - rotated and each & rotated for each in turns)
+    halved = {test for test in whole - long if "SecurityTests" in test}
+    assert all(each - rotated - halved == whole - rotated - halved and each & rotated for each in turns)
+    assert all(one & halved == halved - other != halved for one, other in (turns[:2], turns[1:3], turns[2:]))
     assert sorted(test for each in turns for test in each & rotated) == sorted(rotated)
     assert max(len(each & rotated) for each in turns) < len(rotated) * 3 / 5
 
