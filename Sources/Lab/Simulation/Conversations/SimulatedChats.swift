@@ -43,6 +43,9 @@ struct SimulatedChats {
         case ..<32: return .cancel(board: Self.board, job: job)
         case ..<34: return .release(board: Self.board, job: job, reason: "taken away", toTrash: false)
         case ..<36: return .purge(board: Self.board, job: known[0])
+        case ..<44:
+            guard let job = trashed.take() else { fallthrough }
+            return .purge(board: Self.board, job: job)
         case ..<70:
             guard let job = trashed.take() else { fallthrough }
             let resets: [StepReset] = [.keepSteps, .keepSteps, .fromStep("think 0"), .afresh]
