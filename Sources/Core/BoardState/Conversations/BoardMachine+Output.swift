@@ -85,7 +85,7 @@ extension BoardMachine {
             output.finishValuesOutsideSteps()
             clearMarksOfOutput(in: slot)
         }
-        store(output)
+        store(&output)
         if let memory = want.memoryLimit { fitConversations(into: memory) }
     }
 
@@ -110,8 +110,8 @@ extension BoardMachine {
         return Dictionary(names.map { (Array($0.utf8), 1) }, uniquingKeysWith: +)
     }
 
-    private mutating func store(_ changed: consuming JobOutput) {
-        var output = consume changed
+    /// In place, since trimming a copy would copy all its entries.
+    private mutating func store(_ output: inout JobOutput) {
         output.stamp = conversations.nextPosition()
         output.trim(to: limits.jobOutputBytes)
         conversations.newOutput.append(output.job.key)
@@ -139,7 +139,7 @@ extension BoardMachine {
             // Without room for the mark, the next run emits the values again, so they must become void.
             if mark != nil || output.counts.isEmpty { output.finishValuesOutsideSteps() }
         }
-        store(output)
+        store(&output)
         return mark
     }
 
@@ -175,7 +175,7 @@ extension BoardMachine {
         else { return }
         for draft in output.drafts { void(draft, in: &output) }
         output.finishAll()
-        store(output)
+        store(&output)
     }
 
     /// The job loses these steps and will repeat them. `areAll`: it starts over, so nothing outside steps is final either.
@@ -200,7 +200,7 @@ extension BoardMachine {
         for draft in drafts { void(draft, in: &output) }
         // Otherwise each further replace would read and void the same values again.
         if areAll { output.continuedAfter = conversations.counters.last }
-        store(output)
+        store(&output)
     }
 
     // MARK: Ends
@@ -209,7 +209,7 @@ extension BoardMachine {
         guard var output = conversations.takeOutput(at: slots[slot].position) else { return }
         output.finishAll()
         output.continuedAfter = conversations.counters.last
-        store(output)
+        store(&output)
     }
 
     /// The job is consumed.
@@ -221,7 +221,7 @@ extension BoardMachine {
         output.endedOn = now
         output.successor = successor
         output.endedAt = slots[slot].lastEvent
-        store(output)
+        store(&output)
     }
 }
 
