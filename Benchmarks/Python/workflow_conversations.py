@@ -34,7 +34,7 @@ PARTS: dict[str, tuple[Callable[[Settings], None], int]] = {
 def main() -> None:
     listing = "\n".join(f"  {name:10}{part.__doc__}" for name, (part, _) in PARTS.items())
     parser = argparse.ArgumentParser(
-        prog="Benchmarks/conversations", description=__doc__, epilog=f"parts, of at most about 2 minutes each:\n{listing}",
+        prog="Benchmarks/conversations", description=__doc__, epilog=f"parts, of 2 to 4 minutes each:\n{listing}",
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("part", choices=PARTS)
