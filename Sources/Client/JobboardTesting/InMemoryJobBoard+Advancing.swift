@@ -13,14 +13,14 @@ extension InMemoryJobBoard {
     /// ```
     ///
     /// Sleeps, timeouts of waits, backoffs, delays, schedules and expiry fire in their order, and claims survive. `clock` doesn't
-    /// move, so a handler that sleeps on it keeps this from returning.
+    /// move, so a handler that sleeps on it keeps this from returning. Batches don't wait to fill.
     /// - Parameter workers: workers of this board with different names, which are not running.
     /// - Throws: what a worker's `run` throws; `CancellationError`.
     public func advance(by duration: Duration, running workers: JobboardWorker...) async throws {
         let target = now.adding(milliseconds: Int64(min(duration.clampedMilliseconds, BoardLimits().delayMilliseconds)))
         let claims: [(worker: String, count: Int)] = workers.map(\.claimsWhenIdle)
         try await withThrowingTaskGroup(of: Void.self) { group in
-            for worker in workers { group.addTask { try await worker.run() } }
+            for worker in workers { group.addTask { try await worker.run(waitsForBatches: false) } }
             group.addTask {
                 while !self.change({ $0.jumpIfIdle(claims, toward: target) }) { try await Task.sleep(for: .milliseconds(1)) }
             }

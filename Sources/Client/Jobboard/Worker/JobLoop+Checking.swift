@@ -4,7 +4,7 @@ extension JobLoop {
     /// Replays a job without claiming it. Returns why a run would hold or break it; nil if it wouldn't.
     func check(_ job: Job) async throws -> String? {
         let context = JobboardWorker.Context(job, loop: self)
-        guard context.steps.hasRecord, context.checkpoints.outcome ?? context.steps.refusedOutcome == nil else { return nil }
+        guard context.steps.hasRecord, context.steps.savedOutcome == nil else { return nil }
         var thrown: (any Error)?
         do {
             if case .consume = try await context.run(handler) { await context.steps.checkCompletion() }

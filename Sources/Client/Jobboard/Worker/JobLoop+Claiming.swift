@@ -22,13 +22,15 @@ extension JobLoop {
         case stop
         /// The time for running handlers to finish at a shutdown is over.
         case timeIsUp
+        case batch(Gathering.Event)
     }
 
     private static let maxBlocked = 64
 
-    /// One child task claims jobs, and one for each job handles it. This loop starts them and processes their results.
+    /// One child task claims jobs, and one for each job or batch handles it. This loop starts them and processes their results.
     func work(in group: inout ThrowingTaskGroup<Step, any Error>) async throws {
-        let slots = max(1, configuration.concurrency)
+        let slots = max(1, min(configuration.concurrency, maxClaims))
+        var gathering = batching.map { Gathering($0, loop: self) }
         var handling = 0
         var blocked = 0
         var claiming = false
@@ -36,20 +38,30 @@ extension JobLoop {
         var pauses = WorkerPauses()
         var retries = Self.backoff(shortest: 500, longest: 5000)
         var fatal: JobboardWorker.CannotRun?
-        while !stopping || claiming || handling + blocked > 0 {
-            let count = slots - handling
-            if !stopping, !claiming, !pauses.isPausing, count > 0 {
+        while !stopping || claiming || handling + blocked + (gathering?.held ?? 0) > 0 {
+            let isOpen = !stopping && !pauses.isPausing
+            handling += gathering?.advance(freeSlots: slots - handling, isOpen: isOpen, in: &group) ?? 0
+            if isOpen, !claiming, handling < slots, case let count = gathering?.wanted ?? (slots - handling), count > 0 {
                 claiming = true
                 let pause = Duration.nanoseconds(retries.next())
-                group.addTask { try await claim(count, pauseAfterFailure: pause) }
+                if gathering == nil {
+                    group.addTask { try await claim(count, pauseAfterFailure: pause) }
+                } else {
+                    gathering?.claim(in: &group) { try await claim(count, pauseAfterFailure: pause) }
+                }
             }
             guard let step = try await group.next() else { return }
             switch step {
             case .claimed(let jobs, let session):
                 claiming = false
                 retries.reset()
-                handling += jobs.count
-                for job in jobs { begin(job, session, isAbandoning: stopping || pauses.isPausing, in: &group) }
+                if gathering == nil {
+                    handling += jobs.count
+                    for job in jobs { begin(job, session, isAbandoning: !isOpen, in: &group) }
+                } else {
+                    gathering?.gather(jobs, session, in: &group)
+                }
+            case .batch(let event): gathering?.note(event, in: &group)
             case .retryClaim: claiming = false
             case .handled(nil):
                 handling -= 1

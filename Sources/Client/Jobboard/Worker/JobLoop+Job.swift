@@ -113,6 +113,12 @@ extension JobLoop {
         _ = await windUp(job, with: [], hasEnded: true)
     }
 
+    /// For a job whose claim has ended before its handler began.
+    func drop(_ job: Job, _ end: WorkerSession.End) async {
+        logLoss(of: job, end, now: end.isUnexplained ? await board.current(job) : nil)
+        await StepStore(job, loop: self).reportEnd()
+    }
+
     /// A heartbeat tells only that a claim has ended, so the job is read to find out why.
     private func awaitEnd(ofClaimOn job: Job, _ session: WorkerSession) async -> Part {
         guard let end = await session.end(of: job.fence ?? 0) else { return .released }
@@ -154,7 +160,7 @@ extension JobLoop {
 
     /// Runs the handler, cancels it at its timeout, and waits until it has returned.
     private func runHandler(_ claim: JobboardWorker.Context) async -> Part {
-        if let saved = claim.checkpoints.outcome ?? claim.steps.refusedOutcome { return Self.replay(saved) }
+        if let saved = claim.steps.savedOutcome { return Self.replay(saved) }
         guard let timeout = options.timeout else { return await callHandler(claim) }
         return await withTaskGroup(of: Part.self, returning: Part.self) { group in
             group.addTask { await callHandler(claim) }

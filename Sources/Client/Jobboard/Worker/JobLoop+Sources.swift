@@ -23,7 +23,8 @@ extension JobLoop {
             if jobs.count >= (configuration.inOrder ? count : 1) { break }
         }
         if !jobs.isEmpty { return jobs }
-        return try await firstClaim(count, from: sources, session).get()
+        // Several sources may answer at once, and must not exceed the session's claims. The next claim fills the batch.
+        return try await firstClaim(batching == nil ? count : 1, from: sources, session).get()
     }
 
     /// Waits at all sources at once, and gives back the jobs of any but the first to answer.

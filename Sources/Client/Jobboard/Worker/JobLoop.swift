@@ -15,9 +15,13 @@ struct JobLoop: Sendable {
     let clock: WorkerClock
     let logger: Logger
     let options: JobboardWorker.HandlerOptions
-    let handler: JobboardWorker.Handler
-    /// For the attempts of steps. `handler` is wrapped already.
+    var handler: JobboardWorker.Handler
+    /// For batches and the attempts of steps. `handler` is wrapped already.
     var middleware: [any JobboardWorker.Middleware] = []
+    /// Nil unless the handler takes batches.
+    var batching: Batching?
+    /// The loop's share of the claims that the session can own.
+    var maxClaims = Int.max
     let lastWarningOfRoom = NIOLockedValueBox<Duration?>(nil)
     let isStopping = NIOLockedValueBox<Bool>(false)
 

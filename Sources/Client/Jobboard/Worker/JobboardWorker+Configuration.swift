@@ -14,8 +14,8 @@ extension JobboardWorker {
         public var otherBoards: [String] = []
         /// Whether a claim takes from `board` first, and fills up from `otherBoards` in order. By default none is preferred.
         public var inOrder = false
-        /// The maximum number of jobs of each registered name that are handled at the same time; at most 1000 for all names
-        /// together. Default: 1.
+        /// The maximum number of jobs or batches of each registered name that are handled at the same time; at most 1000 jobs for
+        /// all names together. A worker with a batch handler divides that number among its handlers. Default: 1.
         public var concurrency = 1
         /// How long the worker's claims last without a heartbeat, from 1 s to 24 h; it sends one every quarter of this time. If
         /// the worker crashes, its jobs can be claimed again after this time. Default: 30 s.
@@ -33,7 +33,7 @@ extension JobboardWorker {
         public var strict = true
         package var isShutdownDefault = true
         /// Called with true when a job was claimed, and with false when the worker is done with it. Called in the same way for
-        /// each pause.
+        /// each pause, and once for all the jobs that a batch handler has.
         package var isBusy: @Sendable (Bool) -> Void = { _ in }
         /// Whether further heartbeats check the claims of running jobs. False for tests that count heartbeats.
         package var checksClaims = true

@@ -7,6 +7,8 @@ extension JobboardWorker {
     /// - `jobboard_worker_job_duration_seconds`: how long handlers ran
     /// - `jobboard_worker_jobs_running`: handlers that are running now
     public struct MetricsMiddleware: Middleware {
+        private typealias Run = (running: Meter, began: ContinuousClock.Instant)
+
         private let factory: any MetricsFactory
 
         /// - Parameter factory: creates the metrics; by default the one that `MetricsSystem` was bootstrapped with.
@@ -16,16 +18,11 @@ extension JobboardWorker {
 
         /// Measures the handler.
         public func handle(_ context: Context, next: Handler) async throws -> Verdict {
-            let job = ("job", context.job.name)
-            let running = Meter(label: "jobboard_worker_jobs_running", dimensions: [job], factory: factory)
-            running.increment()
-            defer { running.decrement() }
-            let began = ContinuousClock.now
+            let run = begin(context.job.name)
             var word = "failed"
             defer {
-                Timer(label: "jobboard_worker_job_duration_seconds", dimensions: [job], factory: factory)
-                    .record(duration: ContinuousClock.now - began)
-                Counter(label: "jobboard_worker_jobs_total", dimensions: [job, ("verdict", word)], factory: factory).increment()
+                end(run, context.job.name)
+                count(1, context.job.name, as: word)
             }
             let verdict: Verdict
             do {
@@ -40,6 +37,39 @@ extension JobboardWorker {
             case .abandon: break
             }
             return verdict
+        }
+
+        /// Measures the handler once, and counts each job.
+        public func handleBatch(_ context: BatchContext, next: BatchHandler) async throws -> [BatchOutcome] {
+            let name = context.jobs[0].name
+            let run = begin(name)
+            var consumed = 0
+            defer {
+                end(run, name)
+                count(consumed, name, as: "consumed")
+                count(context.jobs.count - consumed, name, as: "failed")
+            }
+            let outcomes = try await next(context)
+            for case .success in outcomes { consumed += 1 }
+            return outcomes
+        }
+
+        private func begin(_ name: String) -> Run {
+            let running = Meter(label: "jobboard_worker_jobs_running", dimensions: [("job", name)], factory: factory)
+            running.increment()
+            return (running, .now)
+        }
+
+        private func end(_ run: Run, _ name: String) {
+            Timer(label: "jobboard_worker_job_duration_seconds", dimensions: [("job", name)], factory: factory)
+                .record(duration: ContinuousClock.now - run.began)
+            run.running.decrement()
+        }
+
+        private func count(_ jobs: Int, _ name: String, as verdict: String) {
+            guard jobs > 0 else { return }
+            Counter(label: "jobboard_worker_jobs_total", dimensions: [("job", name), ("verdict", verdict)], factory: factory)
+                .increment(by: jobs)
         }
     }
 }

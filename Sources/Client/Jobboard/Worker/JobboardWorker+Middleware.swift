@@ -6,6 +6,9 @@ extension JobboardWorker {
         /// Handles a job by calling `next` at most once. What this method returns or throws counts as the result of the handler.
         func handle(_ context: Context, next: Handler) async throws -> Verdict
 
+        /// Wraps each call of a batch handler, for which `handle` is not called. By default it only calls `next`.
+        func handleBatch(_ context: BatchContext, next: BatchHandler) async throws -> [BatchOutcome]
+
         /// Wraps each attempt of a step, for a span or an error report. By default it only calls `next`.
         ///
         /// Call `next` once; it throws the step's original error. The attempt fails if `next` or this method throws. A step that
@@ -23,6 +26,13 @@ extension JobboardWorker {
 }
 
 extension JobboardWorker.Middleware {
+    /// Only calls `next`.
+    public func handleBatch(
+        _ context: JobboardWorker.BatchContext, next: JobboardWorker.BatchHandler
+    ) async throws -> [JobboardWorker.BatchOutcome] {
+        try await next(context)
+    }
+
     /// Only calls `next`.
     public func attempt(
         _ attempt: JobboardWorker.StepAttempt, context: JobboardWorker.Context, next: () async throws -> Void

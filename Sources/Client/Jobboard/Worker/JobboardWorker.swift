@@ -25,11 +25,12 @@ public final class JobboardWorker: Service, Sendable {
     /// text, unless the error is `CannotRun`, `Reject`, `Suspend` or the outcome of a step.
     public typealias Handler = @Sendable (_ context: Context) async throws -> Verdict
 
-    private struct Registered {
+    struct Registered {
         /// Empty for jobs of any name.
         var names: [String]
         var options: HandlerOptions
         var handler: Handler
+        var batching: Batching?
     }
 
     let board: any JobBoard
@@ -120,11 +121,16 @@ public final class JobboardWorker: Service, Sendable {
 
     /// Registers one handler for the jobs of several names, with a time limit or a backoff of its own.
     public func register(names: [String], options: HandlerOptions, handler: @escaping Handler) {
+        add(Registered(names: names, options: options, handler: handler))
+    }
+
+    func add(_ entry: Registered) {
+        let names = entry.names
         registered.withLockedValue { registered in
             precondition(
                 !registered.contains { $0.names.isEmpty || names.isEmpty || $0.names.contains(where: names.contains) },
                 "two handlers for jobs named \(names.first ?? "anything")")
-            registered.append(Registered(names: names, options: options, handler: handler))
+            registered.append(entry)
         }
     }
 
@@ -134,8 +140,12 @@ public final class JobboardWorker: Service, Sendable {
     /// - Throws: `JobboardError` if a claim fails with an error that a retry can't fix; `invalid_argument` if no handler is
     ///   registered or a handler's options are out of range; `unsupported` if the cluster is too old, or the board is of
     ///   another type; `CannotRun` if a handler threw it with `isPassing` false.
-    public func run() async throws {
-        let loops = try makeLoops(isChecking: false)
+    public func run() async throws { try await run(waitsForBatches: true) }
+
+    /// - Parameter waitsForBatches: false to start each batch with the jobs that there are.
+    package func run(waitsForBatches: Bool) async throws {
+        var loops = try makeLoops(isChecking: false)
+        if !waitsForBatches { for index in loops.indices { loops[index].batching?.wait = .zero } }
         let sessions = loops[0].sessions
         keeper.withLockedValue { $0 = sessions }
         do {
@@ -150,7 +160,10 @@ public final class JobboardWorker: Service, Sendable {
     /// At least one.
     func makeLoops(isChecking: Bool) throws(JobboardError) -> [JobLoop] {
         let registered = registered.withLockedValue { $0 }
-        for entry in registered { try entry.options.validate() }
+        for entry in registered {
+            try entry.options.validate()
+            try entry.batching?.validate(with: entry.options)
+        }
         guard self.configuration.strict, !registered.contains(where: { $0.options.strict == false }) else {
             throw JobboardError(
                 .invalidArgument, "strict can't be false, since steps always record their attempts and errors; remove the option")
@@ -165,13 +178,15 @@ public final class JobboardWorker: Service, Sendable {
             board: board, ttl: configuration.lease, checksClaims: configuration.checksClaims,
             entity: entity(names: registered.flatMap(\.names)), clock: clock,
             logger: logger)
-        let loops = registered.map { registered in
+        var loops = registered.map { registered in
             JobLoop(
                 board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
                 clock: clock, logger: logger, options: registered.options,
-                handler: isChecking ? registered.handler : wrapped(registered.handler), middleware: middleware)
+                handler: isChecking ? registered.handler : wrapped(registered.handler), middleware: middleware,
+                batching: registered.batching)
         }
         guard !loops.isEmpty else { throw JobboardError(.invalidArgument, "no handler is registered") }
+        JobLoop.shareClaims(among: &loops)
         return loops
     }
 

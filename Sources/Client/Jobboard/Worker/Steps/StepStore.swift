@@ -65,8 +65,8 @@ final class StepStore: Sendable {
 
     var failedRead: JobboardError? { state.withLockedValue { $0.failedRead } }
 
-    /// A `SavedOutcome` that didn't fit into the checkpoint.
-    var refusedOutcome: [UInt8]? { withReplay { $0.claim[SavedOutcome.step]?.value } }
+    /// The `SavedOutcome` of an earlier run. It is in a step if it didn't fit into the checkpoint.
+    var savedOutcome: [UInt8]? { checkpoints.outcome ?? withReplay { $0.claim[SavedOutcome.step]?.value } }
 
     func warn(_ text: String) { loop.logger.warning("\(text)", metadata: ["jobboard.job": "\(job.id)"]) }
 
