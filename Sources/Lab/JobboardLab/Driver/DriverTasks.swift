@@ -13,8 +13,19 @@ struct DriverTasks: Sendable {
 
     private struct Announcing: JobboardWorker.Middleware {
         func handle(_ context: JobboardWorker.Context, next: JobboardWorker.Handler) async throws -> JobboardWorker.Verdict {
-            try DriverTasks.announce("started", context, ["fence": .integer(Int128(context.fence))])
+            try announce(context.job)
             return try await next(context)
+        }
+
+        func handleBatch(
+            _ context: JobboardWorker.BatchContext, next: JobboardWorker.BatchHandler
+        ) async throws -> [JobboardWorker.BatchOutcome] {
+            for job in context.jobs { try announce(job) }
+            return try await next(context)
+        }
+
+        private func announce(_ job: Job) throws {
+            try DriverTasks.announce("started", job, ["fence": .integer(Int128(job.fence ?? 0))])
         }
     }
 
@@ -47,6 +58,9 @@ struct DriverTasks: Sendable {
             for instruction in details["program"].items { results.append(try await follow(instruction, context)) }
             return results
         }
+        for (name, wait) in [("bulk", Duration.milliseconds(300)), ("bulk_slow", .seconds(60))] {
+            worker.register(name, DriverValue.self, batch: 20, batchWait: wait) { try await bulk($0, $1.jobs) }
+        }
         // These need no details, or choose their job's ending.
         worker.register("fail") { try fail($0) }
         worker.register("hang") { try await hang($0) }
@@ -64,8 +78,28 @@ struct DriverTasks: Sendable {
         return worker
     }
 
-    private static func announce(_ event: String, _ context: Context, _ more: [String: DriverValue] = [:]) throws {
-        try DriverValue.print(more.merging(["event": .text(event), "uuid": .text("\(context.job.id)")]) { $1 })
+    private static func announce(_ event: String, _ job: Job, _ more: [String: DriverValue] = [:]) throws {
+        try DriverValue.print(more.merging(["event": .text(event), "uuid": .text("\(job.id)")]) { $1 })
+    }
+
+    private func bulk(_ items: [DriverValue], _ jobs: [Job]) async throws -> [Result<DriverValue, any Error>] {
+        try DriverValue.print(["event": .text("batch"), "uuids": .list(jobs.map { .text("\($0.id)") })])
+        do {
+            if let longest = items.compactMap({ $0["ms"].milliseconds }).max() { try await Task.sleep(for: longest) }
+        } catch {
+            try Self.announce("stopped", jobs[0])
+            throw error
+        }
+        let hows: [String] = items.compactMap { $0["how"].string }
+        if hows.contains("throw") { throw Failure() }
+        if hows.contains("throw_reject") { throw JobboardWorker.Reject("boom") }
+        return items.map { item in
+            switch item["how"].string {
+            case "error": .failure(Failure())
+            case "reject": .failure(JobboardWorker.Reject("boom"))
+            default: .success(item["value"])
+            }
+        }
     }
 
     private func fail(_ context: Context) throws -> JobboardWorker.Verdict {
@@ -85,7 +119,7 @@ struct DriverTasks: Sendable {
             if progress != .null { try await context.reportProgress(progress) }
             while true { try await Task.sleep(for: .seconds(3600)) }
         } catch {
-            try Self.announce("stopped", context)
+            try Self.announce("stopped", context.job)
             throw error
         }
     }
@@ -97,7 +131,7 @@ struct DriverTasks: Sendable {
             switch instruction["do"].string {
             case "step":
                 return try await context.step(name, keepsError: instruction["error"] != .null) { () -> DriverValue in
-                    try Self.announce("step", context, ["name": .text(name)])
+                    try Self.announce("step", context.job, ["name": .text(name)])
                     if let message = instruction["error"].string { throw Failure(description: message) }
                     return instruction["value"]
                 }
