@@ -49,6 +49,9 @@ struct StepClaimOptions: ParsableArguments {
 
     /// For a command that is no step, so that its failure doesn't end the script.
     func withClaim(_ board: BoardOptions, _ cluster: ClusterOptions, _ body: (ScriptRun) async throws -> Void) async throws {
+        guard !RunFolder.isInBatch else {
+            throw CommandFailure.usage("a batch has no steps, waits, children or output; run 'jobboard work' without --batch")
+        }
         guard let job, let who, let fence else {
             throw CommandFailure.usage("run this in a command of 'jobboard work', or specify --job, --who and --fence")
         }

@@ -27,43 +27,61 @@ struct CommandHandler: Sendable {
     /// How much later than a command the worker may get a signal that is sent to both.
     private static let signalDelay = Duration.milliseconds(500)
 
+    /// - Throws: `Suspend`, which gives the job back unstarted, if its command would only be stopped again.
+    func refuseWhileStopping() throws {
+        if drain != .all, Task.isShuttingDownGracefully { throw JobboardWorker.Suspend(delay: .zero) }
+    }
+
     /// - Throws: `CannotRun` if the command could not be started. Then nothing was done for the job, and it has not failed.
     func handle(_ claim: JobboardWorker.Context) async throws -> JobboardWorker.Verdict {
         let folder = RunFolder.random(for: claim.job)
-        let stop = StopButton()
         defer { folder.remove() }
         // The cluster doesn't see the steps in a checkpoint, so it would take the next one for the job's first.
         if claim.job.stepList.isEmpty { try await markUnrecordedErrors(claim, folder) }
         // Without its folder, the script fails at its first step.
         try? folder.noteEarlierRuns(of: claim.job, claim: scriptRun(claim, folder).credential)
-        let result: JobProcess.Result
-        do {
-            result = try await withGracefulShutdownHandler {
-                try await run(claim.job, worker: claim.worker, jobFile: Self.jobFile(claim, folder), in: folder, stop: stop)
-            } onGracefulShutdown: {
-                // No other worker could go on with a job that runs at most once.
-                if !claim.runsAtMostOnce { folder.closeToSteps() }
-                if drain == .steps { stopUnlessInSteps(folder, stop) }
-            }
-        } catch let error as StartFailure {
-            throw JobboardWorker.CannotRun(error.description, isPassing: error.isPassing)
+        // No other worker could go on with a job that runs at most once.
+        let result = try await supervise(in: folder, closingToSteps: !claim.runsAtMostOnce) { stop in
+            try await run(claim.job, worker: claim.worker, jobFile: Self.jobFile(claim, folder), in: folder, stop: stop)
         }
         let hasNotes = folder.exists
         if hasNotes { await reportLateResult(notedIn: folder, claim) }
-        if await wasInterrupted(result, folder) {
-            // Until it is shutting down, the worker would claim the job again.
-            try? await gracefulShutdown()
-            // A success does not wait for the command's group, which is being stopped.
-            if result.isSuccess { await thread.untilNoneIsLeft() }
-            return .abandon()
-        }
+        if await waitIfInterrupted(result, folder) { return .abandon() }
         let noted: JobboardWorker.Verdict? = hasNotes ? try await verdict(notedIn: folder, result, claim) : nil
         if noted == nil, result.isSuccess, let reason = try await scriptRun(claim, folder).prepareToConsume(claimed: claim.job) {
             throw JobboardWorker.Suspend(holding: reason)
         }
         let verdict = noted ?? result.verdict(limit: limit)
-        if case .abandon(_, let failure?) = verdict { Self.report(failure, of: claim) }
+        if case .abandon(_, let failure?) = verdict { Self.report(failure, of: claim.job, to: claim.logger) }
         return verdict
+    }
+
+    /// Runs a command, and stops it as `drain` says if the worker is told to end.
+    /// - Throws: `CannotRun`.
+    func supervise(
+        in folder: RunFolder, closingToSteps: Bool, _ run: (StopButton) async throws -> JobProcess.Result
+    ) async throws -> JobProcess.Result {
+        let stop = StopButton()
+        do {
+            return try await withGracefulShutdownHandler {
+                try await run(stop)
+            } onGracefulShutdown: {
+                if closingToSteps { folder.closeToSteps() }
+                if drain == .steps { stopUnlessInSteps(folder, stop) }
+            }
+        } catch let error as StartFailure {
+            throw JobboardWorker.CannotRun(error.description, isPassing: error.isPassing)
+        }
+    }
+
+    /// Returns whether the command was interrupted, and if so, not before its job can be abandoned.
+    func waitIfInterrupted(_ result: JobProcess.Result, _ folder: RunFolder) async -> Bool {
+        guard await wasInterrupted(result, folder) else { return false }
+        // Until it is shutting down, the worker would claim the job again.
+        try? await gracefulShutdown()
+        // A success does not wait for the command's group, which is being stopped.
+        if result.isSuccess { await thread.untilNoneIsLeft() }
+        return true
     }
 
     func run(
@@ -113,7 +131,7 @@ struct CommandHandler: Sendable {
             try await markUnrecordedErrors(claim, folder)
             throw JobboardWorker.Suspend(holding: reason)
         }
-        if let failure = folder.lines(of: .broken).first { return .abandon(failure: "a step command failed: \(failure)") }
+        if let failure = folder.failureOfStepCommand { return .abandon(failure: failure) }
         if folder.has(.putOff) { throw JobboardWorker.Suspend(delay: .zero) }
         if let details = folder.lines(of: .continued).first {
             throw JobboardWorker.Suspend(continuingWith: Array(details.utf8), unread: folder.unreadWaits)
@@ -163,13 +181,13 @@ struct CommandHandler: Sendable {
     }
 
     /// Tells the people who run the worker what the board is told.
-    private static func report(_ failure: String, of claim: JobboardWorker.Context) {
-        let most = claim.job.maxFailures.map { " of \($0)" } ?? ""
-        claim.logger.warning(
+    static func report(_ failure: String, of job: Job, to logger: Logger) {
+        let most = job.maxFailures.map { " of \($0)" } ?? ""
+        logger.warning(
             "job failed",
             metadata: [
-                "jobboard.name": "\(claim.job.name)", "jobboard.failure": "\(failure)",
-                "jobboard.failures": "\(claim.job.countedFailures + 1)\(most)",
+                "jobboard.job": "\(job.id)", "jobboard.name": "\(job.name)", "jobboard.failure": "\(failure)",
+                "jobboard.failures": "\(job.countedFailures + 1)\(most)",
             ])
     }
 
@@ -196,7 +214,7 @@ struct CommandHandler: Sendable {
             "JOBBOARD_CHECKPOINT", "JOBBOARD_GROUP", "JOBBOARD_CLAIMS", "JOBBOARD_FAILURES", "JOBBOARD_SCHEDULED_FOR",
             "TRACEPARENT", "JOBBOARD_JOB_FILE", RunFolder.variable, ScriptRun.inStepVariable, ServiceManager.variable,
             RunFolder.modeVariable, RunFolder.startVariable, RunFolder.limitVariable, RunFolder.workerVariable,
-            StepProcess.nameVariable,
+            StepProcess.nameVariable, RunFolder.outcomesVariable,
         ]
         let own = names.map { Array("\($0)=".utf8) }
         return SystemText.environment(with: credentials.merging(["JOBBOARD_NODES": nodes]) { $1 }).filter { entry in

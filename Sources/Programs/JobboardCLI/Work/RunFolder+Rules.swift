@@ -53,6 +53,8 @@ extension RunFolder {
         return failure
     }
 
+    var failureOfStepCommand: String? { lines(of: .broken).first.map { "a step command failed: \($0)" } }
+
     /// Why the job has to be held after a run that has ended like this; nil if it needn't.
     func reasonToHold(after result: JobProcess.Result) -> String? {
         lines(of: .held).first ?? (result.isSuccess || hasEnding ? nil : lines(of: .unexpected).last)

@@ -77,6 +77,8 @@ struct RunFolder: Sendable {
         case outputTurn
         /// The cluster takes no more output from this run.
         case muted
+        /// What the command of a batch says about single jobs.
+        case outcomes
     }
 
     /// The steps that the job had when the run began.
@@ -91,6 +93,8 @@ struct RunFolder: Sendable {
     static let startVariable = "JOBBOARD_RUN_START"
     /// The worker's `--max-run`, which is the default of its steps.
     static let limitVariable = "JOBBOARD_RUN_LIMIT"
+    /// The path of the note `outcomes`; only a batch has it.
+    static let outcomesVariable = "JOBBOARD_OUTCOMES"
     private static let endings: [Note] = [.awaited, .racing, .postponed, .continued, .held, .trashed, .broken, .putOff]
     private static let parent = FileManager.default.temporaryDirectory.path
 
@@ -102,7 +106,11 @@ struct RunFolder: Sendable {
     static func random(for job: Job, isCheck: Bool = false) -> RunFolder {
         let replay = ScriptReplay(job, notes: nil)
         let start: Start = replay.hasUnrecordedErrors ? .unrecordedErrors : replay.hasSteps ? .steps : .noSteps
-        return RunFolder(path: "\(parent)/jobboard-run-\(JobID.random())", start: start, isCheck: isCheck)
+        return random(start: start, isCheck: isCheck)
+    }
+
+    static func random(start: Start, isCheck: Bool) -> RunFolder {
+        RunFolder(path: "\(parent)/jobboard-run-\(JobID.random())", start: start, isCheck: isCheck)
     }
 
     /// What a command needs to get this folder as `inherited`.
@@ -128,6 +136,9 @@ struct RunFolder: Sendable {
         if let fence, environment["JOBBOARD_FENCE"] != "\(fence)" { return nil }
         return environment["JOBBOARD_JOB"] == "\(job)" ? folder : nil
     }
+
+    /// Whether this process belongs to the command of a batch.
+    static var isInBatch: Bool { ProcessInfo.processInfo.environment[outcomesVariable]?.isEmpty == false }
 
     static var inheritedLimit: Duration? { ProcessInfo.processInfo.environment[limitVariable].flatMap(DurationText.parse) }
 

@@ -15,6 +15,10 @@ struct WorkCommand: AsyncParsableCommand {
             The command gets the job's details on its standard input, and its uuid in JOBBOARD_JOB. Exit code 0 consumes the \
             job; any other is a failure. If the claim is lost, the command gets SIGTERM, and SIGKILL five seconds later.
 
+            With --batch, the command gets several jobs of one name, each as a line of JSON, and its exit code is for all. \
+            If that is 0, lines that it has written to the file in JOBBOARD_OUTCOMES give single jobs a result or an error. \
+            Each has "uuid", and "result" or "error". A batch has no steps.
+
             On SIGTERM or SIGINT, the worker stops its commands in the same way, and abandons their jobs without a failure. \
             Open steps of a script may end first. --check runs the code between steps, but no step.
 
@@ -22,6 +26,7 @@ struct WorkCommand: AsyncParsableCommand {
               jobboard work --who worker-1 -- ./resize.sh
               jobboard work --who worker-2 -n 8 --name send-email -- \\
                 sh -c 'jq -r .to | xargs ./send'
+              jobboard work --who worker-3 --name index --batch 500 -- ./index.sh
 
             Manual: Docs/CommandLine.md#work, Docs/Commands/Workers.md#jobboard-work
             """)
@@ -52,6 +57,18 @@ struct WorkCommand: AsyncParsableCommand {
         help: ArgumentHelp("Maximum number of jobs to run at a time.", valueName: "number", variable: "JOBBOARD_WORK_CONCURRENCY")
     )
     var concurrency = 1
+
+    @Option(
+        help: ArgumentHelp(
+            "Run the command once for up to this many jobs, from 2 to 1000. A batch counts once towards -n.", valueName: "number",
+            variable: "JOBBOARD_WORK_BATCH"))
+    var batch: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "With --batch: how long a job waits for its batch to fill, but no longer than --until-idle. Default: 1s.",
+            valueName: "duration", variable: "JOBBOARD_WORK_BATCH_WAIT"))
+    var batchWait: Duration?
 
     @Option(
         help: ArgumentHelp(
@@ -118,6 +135,11 @@ struct WorkCommand: AsyncParsableCommand {
         if justConsume, atMostOnce || inOrder {
             throw ValidationError("--at-most-once and --in-order can't be combined with --just-consume")
         }
+        if let batch, !(2...1000).contains(batch) { throw ValidationError("--batch must be from 2 to 1000") }
+        if batch != nil, atMostOnce || check || justConsume {
+            throw ValidationError("--batch can't be combined with --at-most-once, --check or --just-consume")
+        }
+        if batchWait != nil, batch == nil { throw ValidationError("--batch-wait requires --batch") }
         if from != nil, !check { throw ValidationError("--from requires --check") }
         if command.isEmpty != justConsume { throw ValidationError("specify either a command after -- or --just-consume") }
         if maxRun != nil, justConsume { throw ValidationError("--max-run can't be combined with --just-consume") }
@@ -223,17 +245,29 @@ struct WorkCommand: AsyncParsableCommand {
         configuration.shutdown = drained == .nothing ? .cancel : .finish(within: drain ?? CommandHandler.stepDrain)
         if let idle { configuration.isBusy = { $0 ? idle.began() : idle.ended() } }
         let worker = JobboardWorker(board: client, name: owner, configuration: configuration, logger: logger)
+        if let batch {
+            let wait: Duration = batchWait ?? JobboardWorker.defaultBatchWait
+            worker.register(names: names, batch: batch, batchWait: min(wait, untilIdle ?? wait)) { context in
+                try handler.refuseWhileStopping()
+                return try await handler.handle(batch: context)
+            }
+        } else {
+            register(handler, with: worker, client)
+        }
+        // A job may be unclaimable because this worker has just claimed it, or have just come back from its session.
+        idle?.add { try await worker.claims()?.isEmpty != true }
+        return .init(service: worker)
+    }
+
+    private func register(_ handler: CommandHandler, with worker: JobboardWorker, _ client: JobboardClient) {
         let gate = GroupGate(client: client) { try await worker.claims() }
         let gated: JobboardWorker.Handler = { [atMostOnce] claim in
             try await gate.admit(claim.job) {
-                if handler.drain != .all, Task.isShuttingDownGracefully { throw JobboardWorker.Suspend(delay: .zero) }
+                try handler.refuseWhileStopping()
                 if atMostOnce { try await claim.makeLastClaim() }
                 return try await handler.handle(claim)
             }
         }
         worker.register(names: names, options: JobboardWorker.HandlerOptions(atMostOnce: atMostOnce), handler: gated)
-        // A job may be unclaimable because this worker has just claimed it, or have just come back from its session.
-        idle?.add { try await worker.claims()?.isEmpty != true }
-        return .init(service: worker)
     }
 }
