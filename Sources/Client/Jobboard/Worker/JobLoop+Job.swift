@@ -235,9 +235,9 @@ extension JobLoop {
         var reason = end.reason
         if let now {
             let failure: String = now.lastFailure ?? "no reason was given"
-            if now.state == .trashed, failure == "cancelled" {
+            if now.state == .trashed, failure == "cancelled" || failure == "superseded" {
                 message = "job cancelled"
-                reason = "a client cancelled the job while it ran"
+                reason = "a client \(failure) the job while it ran"
             } else if job.maxRun != nil, now.failures > job.failures {
                 message = "job timed out"
                 reason = failure
