@@ -13,6 +13,7 @@ import { checkedJob, NewJob } from "./new-job.js";
 import type {
   AppOptions,
   AskOptions,
+  BatchTaskOptions,
   BoardOptions,
   CallOptions,
   Definition,
@@ -27,7 +28,7 @@ import type {
 } from "./options.js";
 import { post, postAll } from "./posting.js";
 import { checkRules, type Rules, rulesOf } from "./rules.js";
-import type { Handler, Middleware, StepMiddleware } from "./run.js";
+import type { BatchHandler, BatchMiddleware, BatchOutcomes, BatchResult, Handler, Middleware, StepMiddleware } from "./run.js";
 import type { StandardSchema } from "./schema.js";
 import { Task } from "./task.js";
 import { shareClass } from "./values/copies.js";
@@ -59,6 +60,8 @@ export class App {
   readonly middleware: Middleware[] = [];
   /** @internal */
   readonly stepMiddleware: StepMiddleware[] = [];
+  /** @internal */
+  readonly batchMiddleware: BatchMiddleware[] = [];
   #link: Link | undefined;
 
   /** Makes an app without tasks. Its files and the environment are first read at its first call. */
@@ -110,7 +113,19 @@ export class App {
     options: KeyedTaskOptions<Details> & { schema?: undefined },
     handler: Handler<Details, Result, Details>,
   ): Task<Details, Stored<Awaited<Result>>>;
-  /** Declares such a task that another program runs. */
+  /** Defines a task whose handler takes a batch of a schema's outputs. A job whose details don't fit is left out. */
+  task<Input, Output, Outcomes extends BatchOutcomes>(
+    name: string,
+    options: BatchTaskOptions<Input> & { schema: StandardSchema<Input, Output> },
+    handler: BatchHandler<Output, Outcomes>,
+  ): Task<Input, BatchResult<Awaited<Outcomes>>>;
+  /** Defines a task whose handler takes a batch. Its jobs are posted one by one, and each has its own result. */
+  task<Details, Outcomes extends BatchOutcomes = BatchOutcomes>(
+    name: string,
+    options: BatchTaskOptions<Details> & { schema?: undefined },
+    handler: BatchHandler<Details, Outcomes>,
+  ): Task<Details, BatchResult<Awaited<Outcomes>>>;
+  /** Declares a task with a key function that another program runs. */
   task<Details = unknown, Result = unknown>(
     name: string,
     options: KeyedTaskOptions<Details> & { schema?: StandardSchema<Details, unknown> },
@@ -120,17 +135,17 @@ export class App {
     name: string,
     options?: TaskConfig & { schema?: StandardSchema<Details, unknown> },
   ): Task<Details, Result>;
-  task(name: string, second: Definition | Rules["handler"] = {}, third?: Rules["handler"]): Task<never> {
+  task(name: string, second: Definition | Rules["handler"] = {}, third?: unknown): Task<never> {
     if (typeof second === "function" && third !== undefined) throw invalid("a task's options come before its handler");
-    const [options, handler]: [Definition, Rules["handler"]] = typeof second === "function" ? [{}, second] : [second, third];
-    const rules = rulesOf(options, handler);
+    const [options, handler]: [Definition, unknown] = typeof second === "function" ? [{}, second] : [second, third];
+    const rules = rulesOf(options, handler as Rules["handler"]);
     const task = new Task(this, name, options);
     if (handler && this.tasks.has(name)) throw invalid(`the task ${shown(name)} is defined twice`);
     if (handler) this.tasks.set(name, rules);
     return task;
   }
 
-  /** Adds middleware around every run. The first is the outermost. */
+  /** Adds middleware around every run, except in batches. The first is the outermost. */
   use(middleware: Middleware): this {
     this.middleware.push(checkedMiddleware(middleware));
     return this;
@@ -139,6 +154,12 @@ export class App {
   /** Adds middleware around every attempt of a step. The first is the outermost. */
   useForSteps(middleware: StepMiddleware): this {
     this.stepMiddleware.push(checkedMiddleware(middleware));
+    return this;
+  }
+
+  /** Adds middleware around every batch. The first is the outermost. */
+  useForBatches(middleware: BatchMiddleware): this {
+    this.batchMiddleware.push(checkedMiddleware(middleware));
     return this;
   }
 

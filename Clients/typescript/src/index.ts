@@ -23,6 +23,7 @@ export type { NewJob } from "./new-job.js";
 export type {
   AppOptions,
   AskOptions,
+  BatchTaskOptions,
   BoardOptions,
   CallOptions,
   JobOptions,
@@ -38,6 +39,11 @@ export type {
 } from "./options.js";
 export type { FollowOptions, JobOutput, OutputDrop, OutputEnd, OutputEntry, OutputValue, OutputVoid } from "./output.js";
 export type {
+  Batch,
+  BatchHandler,
+  BatchMiddleware,
+  BatchOutcomes,
+  BatchResult,
   Handler,
   JobRequest,
   Middleware,

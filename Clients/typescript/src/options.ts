@@ -157,6 +157,8 @@ export interface TaskConfig extends Omit<TaskOptions, "backoff"> {
     | { first: Duration; longest?: Duration | undefined }
     | ((failure: number, error: unknown) => Duration)
     | undefined;
+  /** Only `BatchTaskOptions` can set it, since it changes what the handler gets. */
+  batch?: undefined;
 }
 
 /** The options of a task whose `key` depends on each job's details. */
@@ -168,14 +170,34 @@ export interface KeyedTaskOptions<Details> extends Omit<TaskConfig, "key"> {
   key: (details: Details) => string | null | undefined;
 }
 
+/**
+ * The options of a task whose handler takes a batch. `timeout` applies to the whole batch. `maxFailures` and `maxLostClaims`
+ * can't be 1.
+ */
+export interface BatchTaskOptions<Details> extends Omit<TaskConfig, "batch" | "key" | "atMostOnce" | "schemaOutput"> {
+  /**
+   * The most jobs that the handler gets at once, from 2 to 1,000. Each failure or lost claim divides a job's largest batch by 8,
+   * and such a batch doesn't wait to fill. A job's last attempt runs alone.
+   */
+  batch: number;
+  /**
+   * How long the first job waits for the batch to fill, but at most a quarter of its `maxRun`. A worker with `untilIdle` doesn't
+   * wait. Default: 1 s.
+   */
+  batchWait?: Duration | undefined;
+  /** The same for all jobs, or as in `KeyedTaskOptions`. */
+  key?: string | ((details: Details) => string | null | undefined) | undefined;
+}
+
 /** The options of any task, whatever its details. */
-export type Definition = (TaskConfig | KeyedTaskOptions<never>) & { schema?: StandardSchema | undefined };
+export type Definition = Omit<TaskConfig, "batch" | "key"> &
+  Partial<BatchTaskOptions<never>> & { schema?: StandardSchema | undefined };
 
 /** The options of `App.work`. */
 export interface WorkOptions {
   /** Stops the worker gracefully. */
   signal?: AbortSignal | undefined;
-  /** How many jobs run at once, up to 1,000. Default: 8. */
+  /** How many jobs run at once, up to 1,000. A batch counts as one. Default: 8. */
   concurrency?: number | undefined;
   /** The boards to serve, or their weights. Default: those of the app's tasks. */
   boards?: readonly string[] | Readonly<Record<string, number>> | undefined;

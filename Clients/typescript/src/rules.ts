@@ -3,18 +3,27 @@ import type { Handler } from "./run.js";
 import type { StandardSchema } from "./schema.js";
 import { type Duration, toMilliseconds } from "./values/durations.js";
 import { invalid } from "./values/error.js";
-import { checkKeys, shown } from "./values/text.js";
+import { checkKeys, shown, wholeNumber } from "./values/text.js";
 import { handled } from "./values/waiting.js";
 
 const LONGEST_DELAY = 300_000;
+const MAX_BATCH = 1000;
+const BATCH_WAIT = 1000;
 
 export interface FailureLog {
   logFailure(message: string, error: unknown): void;
 }
 
+export interface BatchRules {
+  readonly size: number;
+  readonly wait: number;
+}
+
 /** What a worker needs to know of a task. */
 export interface Rules extends Pick<TaskConfig, "schemaOutput" | "atMostOnce"> {
   readonly handler: Handler<unknown, unknown> | undefined;
+  /** If this is set, the handler is a `BatchHandler`. */
+  readonly batch?: BatchRules | undefined;
   readonly schema: StandardSchema | undefined;
   readonly board: string | undefined;
   readonly timeout: number | undefined;
@@ -63,6 +72,21 @@ export function checkRules({ strict = true }: { strict?: unknown }): void {
     throw invalid(`strict can't be ${shown(strict)}, since a step whose error isn't recorded may run twice; remove the option`);
 }
 
+function batchRules(options: Definition, hasHandler: boolean): BatchRules | undefined {
+  const { batch, batchWait, atMostOnce, maxFailures, maxLostClaims, schemaOutput } = options;
+  if (batch === undefined) {
+    if (batchWait !== undefined) throw invalid("batchWait has no effect without batch");
+    return undefined;
+  }
+  const size = wholeNumber(batch, "batch", 2, MAX_BATCH);
+  if (!hasHandler) throw invalid("batch has no effect without the handler; set it in the worker's program");
+  const once = atMostOnce ? "atMostOnce" : maxFailures === 1 ? "maxFailures: 1" : maxLostClaims === 1 && "maxLostClaims: 1";
+  if (once) throw invalid(`a task with batch can't have ${once}, since one bad job would take the others to the trash`);
+  if (schemaOutput === "stored")
+    throw invalid(`a task with batch can't have schemaOutput: "stored", since it has no checkpoints`);
+  return { size, wait: toMilliseconds(batchWait ?? BATCH_WAIT, "batchWait") };
+}
+
 export function rulesOf(options: Definition, handler: Rules["handler"]): Rules {
   const { schema, retryIf, schemaOutput, atMostOnce } = options;
   checkRules(options);
@@ -80,5 +104,7 @@ export function rulesOf(options: Definition, handler: Rules["handler"]): Rules {
   if (atMostOnce && !handler) throw invalid("atMostOnce has no effect without the handler; set it in the worker's program");
   if (atMostOnce && (options.backoff !== undefined || retryIf))
     throw invalid(`a task with atMostOnce is never retried, so it can't have ${retryIf ? "retryIf" : "a backoff"}`);
-  return { atMostOnce, handler, schema, board: options.board, timeout, retryIf, schemaOutput, delay: delays(options.backoff) };
+  const batch = batchRules(options, handler !== undefined);
+  const delay = delays(options.backoff);
+  return { atMostOnce, handler, batch, schema, board: options.board, timeout, retryIf, schemaOutput, delay };
 }

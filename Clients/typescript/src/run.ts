@@ -17,6 +17,34 @@ type Given<T> = [T][T extends unknown ? 0 : never];
  */
 export type Handler<Details, Result, Input = unknown> = (details: Details, run: Run<Given<Input>>) => Result;
 
+/** What the handler of a batch can see. A batch has no steps, checkpoints, output or follow-ups, but it can post jobs. */
+export interface Batch {
+  /** The job of each item, as it was claimed. The handler's posts inherit none of their traces. */
+  readonly jobs: readonly Job[];
+  /** Like `Run.signal`. If only some jobs are cancelled or lost, the handler goes on, and their outcomes are dropped. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Does the work of several jobs, whose details it gets in the order of their claims. It returns nothing, or an array with each
+ * job's result or `Error`. Such an error means what it would if a `Handler` threw it.
+ *
+ * If it throws, all jobs fail, or after a `Retry` run again. `Reject` and `retryIf` then trash only a job that was alone.
+ */
+export type BatchHandler<Details, Outcomes> = (items: Details[], batch: Batch) => Outcomes;
+
+/** What a `BatchHandler` may return. */
+// biome-ignore lint/suspicious/noConfusingVoidType: a handler without `return` gives void.
+export type BatchOutcomes = readonly unknown[] | void | PromiseLike<readonly unknown[] | void>;
+
+/** The result of one job, if its `BatchHandler` returns these outcomes. */
+export type BatchResult<Outcomes> = Outcomes extends readonly (infer Outcome)[]
+  ? Stored<Outcome extends Error ? ("stack" extends keyof Outcome ? never : Outcome) : Outcome>
+  : null;
+
+/** Wraps every call of a `BatchHandler`, as `Middleware` does a run. `next` doesn't reject for the errors of single jobs. */
+export type BatchMiddleware = (batch: Batch, next: () => Promise<void>) => unknown;
+
 /**
  * Wraps every run. `next` calls the handler, and rejects with its error, or with `Suspended` if it waits or continues. Catching
  * that doesn't change the job's outcome, but throwing another error does. Without a call of `next`, the job is complete without a

@@ -13,7 +13,7 @@ import { checkedName, shown } from "./values/text.js";
 const DEFAULTS = { max_failures: 20, max_failures_is_default: true };
 
 /** The options of a task that aren't sent with its jobs. */
-const WORKER_OPTIONS = ["schema", "timeout", "backoff", "retryIf", "schemaOutput", "strict", "atMostOnce"];
+const WORKER_OPTIONS = ["schema", "timeout", "backoff", "retryIf", "schemaOutput", "strict", "atMostOnce", "batch", "batchWait"];
 
 /** Overrides a task's rules for keys, which the cluster refuses without a key. */
 const NO_KEY: object = { keyUntil: null, keyFor: null, onConflict: null, maxDelay: null };

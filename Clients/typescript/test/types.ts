@@ -52,6 +52,22 @@ export async function check(run: Run): Promise<void> {
   const older: TaskOptions = { backoff: { first: "1s", longest: "1m" } };
   app.task("older", older, () => (typeof older.backoff === "object" ? older.backoff.longest : older.backoff));
 
+  const totals = app.task("totals", { batch: 9 }, async (all: Order[]) => all.map(({ total }) => total || new Error("empty")));
+  is<JobHandle<number>>()(await totals.post({ id: "a", total: 1 }));
+  const days = app.task("days", { batch: 9, schema: Day, key: ({ day }) => day }, (all, { jobs }) => {
+    is<{ day: Date }[]>()(all);
+    is<string | undefined>()(jobs[0]?.group);
+  });
+  is<JobHandle<null>>()(await days.post({ day: "2027-01-05" }));
+  const notes = app.task("notes", { batch: 9, key: (id) => id }, (ids: string[]) => ids.map((name) => ({ name, message: "" })));
+  is<JobHandle<{ name: string; message: string }>>()(await notes.post("a"));
+
+  // @ts-expect-error: a batch's handler takes an array
+  app.task("single", { batch: 9 }, (order: Order) => [order.total]);
+  // @ts-expect-error: and returns one
+  app.task("count", { batch: 9 }, (all: Order[]) => all.length);
+  // @ts-expect-error: a batch has no steps
+  app.task("stepping", { batch: 9 }, (all: Order[], batch) => batch.step("a", () => all));
   // @ts-expect-error: a key is text
   app.task("wrong key", { key: (order) => order.total }, (order: Order) => order.id);
   // @ts-expect-error: the key is of other details

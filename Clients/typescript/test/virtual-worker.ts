@@ -61,11 +61,12 @@ export class VirtualWorker {
     for (const action of actions) {
       if (action.kind === "log") this.logged.push(action.message);
       else if (action.kind === "claim") {
-        const { count, wait, recovers } = action.claim;
+        const { count, names, wait, recovers } = action.claim;
         this.claims.push(action.claim);
-        const words = [`claim ${count}`, wait !== undefined && `wait ${wait}`, recovers && "recovering"];
+        const words = [`claim ${count}`, names && `of ${names}`, wait !== undefined && `wait ${wait}`, recovers && "recovering"];
         this.#lines.push(words.filter(Boolean).join(" "));
       } else if (action.kind === "report") this.#lines.push(`${endingText(action.ending)} ${action.work.job.uuid}`);
+      else if (action.kind === "startBatch") this.#lines.push(`batch of ${action.works.length}`);
       else this.#lines.push("work" in action ? `${action.kind} ${action.work.job.uuid}` : action.kind);
     }
   }

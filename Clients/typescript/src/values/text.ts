@@ -93,6 +93,11 @@ export function checkedName(name: string, what: string): string {
   throw invalid(`${what} must be a string of 1 to 255 bytes without control characters; got ${shown(name)}`);
 }
 
+export function wholeNumber(value: number, what: string, min: number, max: number): number {
+  if (Number.isInteger(value) && value >= min && value <= max) return value;
+  throw invalid(`${what} must be a whole number from ${min} to ${max}; got ${shown(value)}`);
+}
+
 /** A misspelled option would otherwise be ignored. It also checks `signal`, which all calls take. */
 export function checkKeys<Options extends object>(options: Options, known: readonly string[]): Options {
   if (typeof options !== "object" || options === null) throw invalid(`options must be an object; got ${shown(options)}`);

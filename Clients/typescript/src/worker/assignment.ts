@@ -38,6 +38,7 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   readonly #worker: WorkerCallbacks;
   readonly #ledger: Ledger;
   #execution: Execution | undefined;
+  #onFinish: (() => void) | undefined;
   #journal: Journal | undefined;
   /** Why the job may have been cancelled without an ending of ours, and whether the cluster has been told of the run's end. */
   #doubt: "lost" | "stopped" | undefined;
@@ -61,7 +62,8 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
 
   // The core's actions
 
-  start(rules: Rules): void {
+  start(rules: Rules, onFinish?: () => void): void {
+    this.#onFinish = onFinish;
     this.#execution = new Execution(this.#worker, this.job, rules, this);
     this.#execution.start();
   }
@@ -172,6 +174,7 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
     this.#journal = journal;
     if (this.#doubt) this.#windUp(this.#doubt);
     this.#worker.tell((core, now) => core.finished(this, ending, now));
+    this.#onFinish?.();
   }
 
   resolve(outcome: WireOutcome): void {

@@ -109,7 +109,9 @@ function reasonToHold(job: WireJob, rules: Rules, link: Link, isLive: boolean): 
     };
     const around = { link, exchange: link.exchange, middleware: [], stepMiddleware: [], skipped: {}, isStopping: true };
     const claimed = { ...job, fence: job.fence ?? 0, called_by: null } as ClaimedJob;
-    const run = new DryRun(around, claimed, { ...rules, timeout: rules.timeout ?? TIMEOUT }, observer);
+    // A batch's handler asks for no steps, so it needn't run.
+    const handler = rules.batch ? ignore : rules.handler;
+    const run = new DryRun(around, claimed, { ...rules, handler, timeout: rules.timeout ?? TIMEOUT }, observer);
     Object.assign(run, { isLive, onUnreadable: giveUp });
     run.start();
   });

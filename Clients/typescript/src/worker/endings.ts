@@ -93,15 +93,24 @@ export function endingWith(value: unknown, followUps: readonly FollowUp[] | unde
   }
 }
 
+class SharedFailure {
+  constructor(readonly error: unknown) {}
+}
+
+/** For what a handler has thrown for several jobs. Any of them may be innocent, so it trashes none. */
+export const sharedFailure = (error: unknown): unknown => (error instanceof Retry ? error : new SharedFailure(error));
+
 /** The ending for what a handler has thrown. */
-export function endingFor(error: unknown, rules: Rules, failures: number, log?: FailureLog): Ending {
-  if (error instanceof Reject) return trash(String(error.message));
+export function endingFor(thrown: unknown, rules: Rules, failures: number, log?: FailureLog): Ending {
+  const isShared = thrown instanceof SharedFailure;
+  const error = isShared ? thrown.error : thrown;
+  if (error instanceof Reject && !isShared) return trash(String(error.message));
   if (error instanceof Retry) {
     return abandon({ delay_ms: error.delay, failure: error.failure ? describe(error.cause ?? error) : undefined });
   }
   let failure = describe(error) || "an empty error";
   try {
-    if (isFinal(error) || (rules.retryIf && !rules.retryIf(error))) return trash(failure);
+    if (!isShared && (isFinal(error) || (rules.retryIf && !rules.retryIf(error)))) return trash(failure);
   } catch (another) {
     failure += `\nretryIf has failed too: ${describe(another)}`;
   }

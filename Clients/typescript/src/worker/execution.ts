@@ -63,7 +63,7 @@ export class Execution implements Host {
   start(): void {
     const { timeout } = this.rules;
     if (timeout) this.limit = new TimeLimit(timeout, () => this.#timeOut(timeout));
-    if (this.#around.middleware.length === 0) this.#invoke();
+    if (this.#around.middleware.length === 0 || this.rules.batch) this.#invoke();
     else {
       this.#throughMiddleware().then(
         (result) => this.#conclude(true, result),

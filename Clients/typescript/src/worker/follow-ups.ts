@@ -25,7 +25,7 @@ export function followUpOf(job: NewJob, earlier: readonly FollowUp[], host: Run,
   const rule = job.hasConstantKey && !isEmpty(job.details) ? conflictRule(job, earlier, host) : "";
   if (workflow?.replay.next !== undefined) throw invalid(NO_FOLLOW_UPS);
   if (earlier.length === MAX_FOLLOW_UPS)
-    throw invalid(`a run can have ${MAX_FOLLOW_UPS} follow-ups; post batches with postAll instead`);
+    throw invalid(`a run can have ${MAX_FOLLOW_UPS} follow-ups; post more with postAll instead`);
   const text = job.encode(undefined, host.trace());
   return { job, text: rule ? `{${rule}${text.slice(1)}` : text };
 }

@@ -1,12 +1,12 @@
 import type { Link } from "../link.js";
 import type { WorkOptions } from "../options.js";
 import type { Rules } from "../rules.js";
-import type { Middleware, StepMiddleware } from "../run.js";
+import type { BatchMiddleware, Middleware, StepMiddleware } from "../run.js";
 import { toMilliseconds } from "../values/durations.js";
 import { variable } from "../values/environment.js";
 import { invalid } from "../values/error.js";
-import { checkedName, checkKeys, shown } from "../values/text.js";
-import { MAX_CLAIMS } from "./core/core.js";
+import { checkedName, checkKeys, shown, wholeNumber } from "../values/text.js";
+import { MAX_CLAIMS } from "./core/actions.js";
 
 const GRACE = 30_000;
 
@@ -16,6 +16,7 @@ export interface ServedApp {
   readonly tasks: ReadonlyMap<string, Rules>;
   readonly middleware: readonly Middleware[];
   readonly stepMiddleware: readonly StepMiddleware[];
+  readonly batchMiddleware: readonly BatchMiddleware[];
 }
 
 /** A worker's options, checked and with their defaults. */
@@ -30,11 +31,6 @@ export interface WorkerSettings {
   readonly isGraceCut: boolean;
   readonly untilIdle: number | undefined;
   readonly signal: AbortSignal | undefined;
-}
-
-function wholeNumber(value: number, what: string, max: number): number {
-  if (Number.isInteger(value) && value >= 1 && value <= max) return value;
-  throw invalid(`${what} must be a whole number from 1 to ${max}; got ${shown(value)}`);
 }
 
 function defaultGrace(): number {
@@ -56,13 +52,13 @@ export function settingsOf(app: ServedApp, options: WorkOptions): WorkerSettings
     throw invalid('inOrder needs a list without weights, such as boards: ["urgent", "bulk"]');
   const given = boards ?? [...app.tasks.values()].map((task) => task.board);
   const pairs: [string | undefined, number][] = Array.isArray(given) ? given.map((name) => [name, 1]) : Object.entries(given);
-  const weights = new Map(pairs.map(([name, weight]) => [app.link.board(name), wholeNumber(weight, "a board's weight", 1e6)]));
+  const weights = new Map(pairs.map(([name, weight]) => [app.link.board(name), wholeNumber(weight, "a board's weight", 1, 1e6)]));
   if (weights.size === 0) throw invalid("a worker needs at least one board");
   const ttl = toMilliseconds(options.ttl ?? 30_000, "ttl");
   if (ttl < 1000 || ttl > 86_400_000) throw invalid(`ttl must be between 1 s and 24 h; got ${ttl} ms`);
   const grace = toMilliseconds(options.grace ?? defaultGrace(), "grace");
   return {
-    concurrency: wholeNumber(concurrency, "concurrency", MAX_CLAIMS),
+    concurrency: wholeNumber(concurrency, "concurrency", 1, MAX_CLAIMS),
     boards: [...weights].map(([board, weight]) => ({ board, weight: inOrder ? undefined : weight })),
     inOrder: inOrder || undefined,
     who: who === undefined ? undefined : checkedName(who, "who"),

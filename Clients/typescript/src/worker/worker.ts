@@ -7,7 +7,7 @@ import { Repeat } from "../net/operation.js";
 import type { WireJob } from "../net/wire.js";
 import type { WorkOptions } from "../options.js";
 import type { Rules } from "../rules.js";
-import type { Middleware, StepMiddleware } from "../run.js";
+import type { BatchMiddleware, Middleware, StepMiddleware } from "../run.js";
 import { hasCode, isDenied, JobboardError } from "../values/error.js";
 import { members } from "../values/json.js";
 import { messageOf } from "../values/text.js";
@@ -16,6 +16,7 @@ import { abortable, ignore, onAbort } from "../values/waiting.js";
 import type { ClaimedJob } from "../workflow/core/claimed-job.js";
 import type { Skipped } from "../workflow/core/planner.js";
 import { Assignment, type WorkerCallbacks } from "./assignment.js";
+import { runBatch } from "./batch-run.js";
 import type { Action, ClaimRequest } from "./core/actions.js";
 import { WorkerCore } from "./core/core.js";
 import { abandon } from "./endings.js";
@@ -39,6 +40,7 @@ export class Worker implements WorkerCallbacks {
   /** Its own, so that large jobs don't hold up the app's posts. It is replaced once the worker's name is known. */
   exchange: Exchange;
   readonly #settings: WorkerSettings;
+  readonly #batchMiddleware: readonly BatchMiddleware[];
   readonly #core: WorkerCore<Assignment>;
   readonly #stopping = new AbortController();
   /** The asynchronous context of the call of `work`. A claim's answer may arrive in the context of any other job. */
@@ -56,10 +58,12 @@ export class Worker implements WorkerCallbacks {
   constructor(app: ServedApp, options: WorkOptions, skipped: Skipped = {}) {
     this.tasks = app.tasks;
     this.#settings = settingsOf(app, options);
-    this.#core = new WorkerCore({ ...this.#settings, tasks: app.tasks, seed: Math.random() }, performance.now());
+    const batchOf = (name: string) => app.tasks.get(name)?.batch;
+    this.#core = new WorkerCore({ ...this.#settings, tasks: app.tasks, batchOf, seed: Math.random() }, performance.now());
     this.link = app.link;
     this.middleware = app.middleware;
     this.stepMiddleware = app.stepMiddleware;
+    this.#batchMiddleware = app.batchMiddleware;
     this.skipped = skipped;
     this.outlet = new Outlet(app.link);
     this.windUps = new WindUps(app.link.cluster);
@@ -127,6 +131,12 @@ export class Worker implements WorkerCallbacks {
         break;
       case "start":
         new AsyncResource("jobboard.Run").runInAsyncScope(this.#start, this, action.work);
+        break;
+      case "startBatch":
+        // A tick may have the context of any job.
+        this.#scope.runInAsyncScope(() =>
+          new AsyncResource("jobboard.Run").runInAsyncScope(this.#startBatch, this, action.works),
+        );
         break;
       case "end":
         action.work.end(action.reason);
@@ -202,6 +212,11 @@ export class Worker implements WorkerCallbacks {
     // The handler of another job of the same answer may have just stopped the worker.
     if (this.isStopping) assignment.finished(abandon({ unstarted: true }));
     else assignment.start(this.tasks.get(assignment.job.name) as Rules);
+  }
+
+  #startBatch(assignments: readonly Assignment[]): void {
+    const { name } = (assignments[0] as Assignment).job;
+    void runBatch(assignments, this.tasks.get(name) as Rules, this.#batchMiddleware);
   }
 }
 

@@ -1,9 +1,12 @@
 // What the worker's core knows of its settings and jobs, and what it asks its shell to do. Times are in milliseconds.
 
+import type { BatchRules } from "../../rules.js";
 import type { JobboardError } from "../../values/error.js";
 import type { ClaimedJob } from "../../workflow/core/claimed-job.js";
 import type { Consume, Ending } from "../endings.js";
 
+/** Of one session. */
+export const MAX_CLAIMS = 1000;
 const WARNING_INTERVAL = 10_000;
 
 export interface CoreSettings {
@@ -14,13 +17,33 @@ export interface CoreSettings {
   readonly untilIdle?: number | undefined;
   /** The names of the tasks. More may be added while the worker runs. */
   readonly tasks: Pick<ReadonlySet<string>, "has" | "keys" | "size">;
+  readonly batchOf?: (name: string) => BatchRules | undefined;
   /** From 0 to 1. It makes the pauses of workers differ. */
   readonly seed?: number;
 }
 
 type JobFacts = Pick<ClaimedJob, "uuid" | "board" | "name" | "failures"> &
   Partial<Pick<ClaimedJob, "max_failures" | "max_failures_is_default" | "overcome_failures" | "max_run_ms">> &
-  Partial<Pick<ClaimedJob, "checkpoint" | "steps" | "partial" | "on_trash" | "group">>;
+  Partial<Pick<ClaimedJob, "checkpoint" | "steps" | "partial" | "on_trash" | "group">> &
+  Partial<Pick<ClaimedJob, "fence" | "lost_claims" | "max_lost_claims">>;
+
+/** Jobs that share a call of their handler, and a slot. */
+export class Batch {
+  /** Those that have not finished. */
+  readonly works: Set<Work>;
+  readonly size: number;
+  readonly #logged = new Set<string>();
+
+  constructor(works: readonly Work[]) {
+    this.works = new Set(works);
+    this.size = works.length;
+  }
+
+  /** True once for each text, so that what happens to all its jobs gets one line in the log. */
+  isNews(text: string): boolean {
+    return this.#logged.size < this.#logged.add(text).size;
+  }
+}
 
 /** A claimed job, until the cluster has its ending and its handler has returned. Only the core changes it. */
 export class Work<Job extends JobFacts = JobFacts> {
@@ -46,6 +69,9 @@ export class Work<Job extends JobFacts = JobFacts> {
   hasProgressed = false;
   /** The cluster trashes the job unless this claim consumes it. */
   isLast = false;
+  /** It has been gathered, and the batch that it has entered since. */
+  isForBatch = false;
+  batch: Batch | undefined;
 
   /** `isVoid`: the claim had ended when its answer arrived. */
   constructor(
@@ -63,7 +89,7 @@ export class Work<Job extends JobFacts = JobFacts> {
   }
 
   get title(): string {
-    return `${this.job.name} ${this.job.uuid}`;
+    return `${this.job.name} ${this.job.uuid}${this.batch ? ` (in a batch of ${this.batch.size})` : ""}`;
   }
 }
 
@@ -72,6 +98,8 @@ export interface ClaimRequest {
   readonly count: number;
   /** Only jobs of these names. */
   readonly names: readonly string[] | undefined;
+  /** It fills up the batch of this name, and so needs only one slot. */
+  readonly fills?: string;
   /** How long the node may wait for jobs. Without it, the claim travels with the reports. */
   readonly wait: number | undefined;
   /** An earlier claim may have got jobs that never arrived. They must be abandoned first. */
@@ -88,6 +116,8 @@ export type Action<W extends Work = Work> =
   | { readonly kind: "claim"; readonly claim: ClaimRequest }
   // Answered by `finished`.
   | { readonly kind: "start"; readonly work: W }
+  // Answered by `finished` for each job.
+  | { readonly kind: "startBatch"; readonly works: readonly W[] }
   // Tells the handler to return.
   | { readonly kind: "end"; readonly work: W; readonly reason: JobboardError }
   // Answered by `reported`.

@@ -16,6 +16,10 @@ const BACKOFF_RESET = 20_000;
 const FIRST_BACKOFF = 20;
 const MAX_BACKOFF = 2000;
 
+const WITHOUT_WAIT = { wait: undefined, recovers: false, mayBeOverdue: false, overtime: 0 };
+
+const slotsOf = (claim: ClaimRequest): number => (claim.fills === undefined ? claim.count : 1);
+
 interface InFlight {
   readonly session: number;
   /** It was sent after `untilIdle` had passed, without any job, and none has come or ended since: it sees all follow-ups. */
@@ -29,6 +33,8 @@ export class Claims<W extends Work> {
   session: number | undefined;
   /** How many jobs the claims in flight may bring, except for the overdue. */
   expected = 0;
+  /** How many slots those may take. */
+  expectedSlots = 0;
   /** A claim has been answered, so the settings are right. */
   hasStarted = false;
   /** When the pause after an error ends. */
@@ -82,20 +88,21 @@ export class Claims<W extends Work> {
     return true;
   }
 
-  /** A claim travels with the endings if there are any, and otherwise waits if jobs are scarce. */
-  send(count: number, names: ClaimRequest["names"], hasEndings: boolean, hasJobs: boolean, now: number): void {
+  /** A claim travels with the endings if there are any, and otherwise waits if jobs are scarce, up to `maxWait`. */
+  send(count: number, names: ClaimRequest["names"], hasEndings: boolean, hasJobs: boolean, maxWait: number, now: number): void {
     const waits = this.#isDry && !hasEndings;
     if (this.session === undefined || (waits && this.#waiting)) return;
     const isIdle = !hasJobs && this.expected === 0 && !this.#isInDoubt;
     if (isIdle) this.#idleSince ??= now;
     const idleLeft = (this.#idleSince ?? Infinity) + (this.#untilIdle ?? Infinity) - now;
     const longest = this.#untilIdle !== undefined && !isIdle ? BUSY_SLICE : idleLeft;
-    const claim = waits
-      ? this.#waitingClaim(count, names, longest)
-      : { count, names, wait: undefined, recovers: false, mayBeOverdue: false, overtime: 0 };
-    this.expected += count;
-    this.#inFlight.set(claim, { session: this.session, isLast: isIdle && idleLeft <= 0, isOverdue: false });
-    this.#actions.add({ kind: "claim", claim });
+    const claim = waits ? this.#waitingClaim(count, names, Math.min(longest, maxWait)) : { count, names, ...WITHOUT_WAIT };
+    this.#begin(claim, isIdle && idleLeft <= 0);
+  }
+
+  /** Asks for more jobs of a batch that is being gathered. */
+  fill(name: string, count: number): void {
+    this.#begin({ count, names: [name], fills: name, ...WITHOUT_WAIT }, false);
   }
 
   /** No claim in flight can show any more that the worker is idle. */
@@ -117,7 +124,7 @@ export class Claims<W extends Work> {
   answered(claim: ClaimRequest, jobs: number, wasRepeated: boolean): { isLive: boolean; isIdle: boolean } {
     const { session, isLast, isOverdue } = this.#end(claim, wasRepeated);
     this.hasStarted = true;
-    this.#isDry = jobs < claim.count;
+    if (claim.fills === undefined) this.#isDry = jobs < claim.count;
     if (jobs > 0) {
       this.#idleSince = undefined;
       this.mayMissFollowUps();
@@ -153,8 +160,16 @@ export class Claims<W extends Work> {
     return this.#waiting;
   }
 
+  #begin(claim: ClaimRequest, isLast: boolean): void {
+    this.expected += claim.count;
+    this.expectedSlots += slotsOf(claim);
+    this.#inFlight.set(claim, { session: this.session as number, isLast, isOverdue: false });
+    this.#actions.add({ kind: "claim", claim });
+  }
+
   #release(claim: ClaimRequest): void {
     this.expected -= claim.count;
+    this.expectedSlots -= slotsOf(claim);
     if (claim === this.#waiting) this.#waiting = undefined;
   }
 

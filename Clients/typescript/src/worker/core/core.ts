@@ -8,13 +8,14 @@ import { messageOf } from "../../values/text.js";
 import { UNKNOWN_DELAY } from "../../workflow/core/claimed-job.js";
 import { abandon, type Ending, trash } from "../endings.js";
 import { keptOutcome } from "../kept-outcomes.js";
-import { type Action, Actions, type ClaimRequest, type CoreSettings, type Work } from "./actions.js";
+import { type Action, Actions, type Batch, type ClaimRequest, type CoreSettings, MAX_CLAIMS, type Work } from "./actions.js";
+import { Batches } from "./batches.js";
 import { Claims } from "./claims.js";
 import { NameFilter } from "./names.js";
 import { Reports } from "./reports.js";
 
-/** Of one session. */
-export const MAX_CLAIMS = 1000;
+/** The longest wait of a claim that leaves the batches out. They may soon have room again. */
+const CRAMPED_SLICE = 100;
 /** A handler that has been told to end gets this long. Then its job is reported without it. */
 const END_TIMEOUT = 5000;
 /** It gets this long instead if the report could start a compensation, also through a retry or a cancel. */
@@ -25,21 +26,24 @@ const LAST_REPORTS = 5000;
 
 type Phase = "serving" | "grace" | "cleanup" | "last reports" | "closed";
 
-/** A job has a slot from the request that may claim it until its handler is over. */
+/** A job has a slot from the request that may claim it until its handler is over. The jobs of a batch share one. */
 export class WorkerCore<W extends Work = Work> {
   readonly #settings: CoreSettings;
   readonly #actions: Actions<W>;
   readonly #claims: Claims<W>;
   readonly #filter: NameFilter<W>;
   readonly #reports: Reports<W>;
-  /** By their key: the jobs whose handlers have not returned. */
+  readonly #batches: Batches<W>;
+  /** By their key: the jobs that are gathered, or whose handlers have not returned. */
   #running = new Map<string, W>();
   /** Those among them that have been told to end, and when each counts as stuck. */
   readonly #told = new Map<W, number>();
   /** The stuck ones that no longer have a slot. */
-  readonly #slotless = new Set<W>();
+  readonly #slotless = new Set<W | Batch>();
   /** When the first event since the last tick has happened. */
   #changedAt: number;
+  /** When the gathered jobs need the next. */
+  #gatheringEnd = Infinity;
   #phase: Phase = "serving";
   #graceEnd = Infinity;
   /** When a phase after the grace period ends, and how long the event loop had been blocked at the last tick. */
@@ -53,6 +57,7 @@ export class WorkerCore<W extends Work = Work> {
     this.#claims = new Claims(settings, this.#actions, now);
     this.#filter = new NameFilter(settings, this.#actions);
     this.#reports = new Reports(this.#actions, this.#claims);
+    this.#batches = new Batches(settings);
     this.#changedAt = now;
   }
 
@@ -62,7 +67,7 @@ export class WorkerCore<W extends Work = Work> {
     if (this.#changedAt !== Infinity) return this.#changedAt;
     const stuckAt = this.#told.size > 0 ? Math.min(...this.#told.values()) : Infinity;
     const own = this.#phase === "serving" ? this.#claims.resumesAt : this.#phase === "grace" ? this.#graceEnd : this.#phaseEnd;
-    return Math.min(own, stuckAt, this.#reports.nextRetry);
+    return Math.min(own, stuckAt, this.#reports.nextRetry, this.#gatheringEnd);
   }
 
   /** `blocked`: for how long the event loop has been blocked in all. That doesn't shorten the cleanup and the last reports. */
@@ -72,6 +77,8 @@ export class WorkerCore<W extends Work = Work> {
     this.#blocked = blocked;
     for (const [work, stuckAt] of this.#told) if (stuckAt <= now) this.#giveUp(work);
     this.#reports.tick(now, this.#phase !== "serving");
+    if (this.#batches.isGathering) this.#startBatches(now);
+    this.#gatheringEnd = this.#batches.nextChange(now);
     if (this.#reports.hasSent) this.#claims.mayMissFollowUps();
     if (this.#phase !== "serving") this.#drain(now);
     else if (this.#claims.prepare(now)) this.#claimMore(now);
@@ -111,11 +118,13 @@ export class WorkerCore<W extends Work = Work> {
   claimed(claim: ClaimRequest, works: readonly W[], now: number, wasRepeated = false): Action<W>[] {
     const { isLive, isIdle } = this.#claims.answered(claim, works.length, wasRepeated);
     if (isIdle) this.#stop(now);
-    for (const work of works) if (isLive && !work.isVoid) this.#take(work, claim, now);
+    if (claim.fills !== undefined) this.#batches.filled(claim.fills);
+    for (const work of works) if (isLive && !work.isVoid) this.#take(work, claim, works.length === claim.count, now);
     return this.#changed(now);
   }
 
   claimFailed(claim: ClaimRequest, error: unknown, now: number, wasRepeated = false): Action<W>[] {
+    if (claim.fills !== undefined) this.#batches.filled(claim.fills);
     if (this.#claims.failed(claim, error, wasRepeated)) this.#backOff(error, now);
     return this.#changed(now);
   }
@@ -129,14 +138,16 @@ export class WorkerCore<W extends Work = Work> {
   finished(work: W, ending: Ending, now: number): Action<W>[] {
     this.#running = without(this.#running, work.key);
     if (work.verdict) this.#told.delete(work);
-    if (work.isStuck) this.#slotless.delete(work);
-    else this.#reports.report(work, work.verdict ? work.verdict.ending : ending);
+    if (work.batch) this.#batches.finished(work, work.batch);
+    if (!work.batch?.works.size) this.#slotless.delete(work.batch ?? work);
+    if (!work.isStuck) this.#reports.report(work, work.verdict ? work.verdict.ending : ending);
     return this.#changed(now);
   }
 
   lost(work: W, why: string, now: number): Action<W>[] {
     const reason = new JobboardError("claim_lost", `the job's claim has ended: ${why}`);
-    if (!work.isEnding) this.#end(work, undefined, reason, now);
+    if (work.isForBatch && !work.batch) this.#dropGathered((each) => each === work, undefined);
+    else if (!work.isEnding) this.#end(work, undefined, reason, now);
     this.#reports.lost(work);
     return this.#changed(now);
   }
@@ -181,9 +192,18 @@ export class WorkerCore<W extends Work = Work> {
   }
 
   get #freeSlots(): number {
-    return (
-      this.#settings.concurrency - this.#running.size + this.#slotless.size - this.#reports.slots(this.#settings.concurrency)
-    );
+    const { concurrency } = this.#settings;
+    return concurrency - this.#running.size + this.#slotless.size + this.#batches.slotless - this.#reports.slots(concurrency);
+  }
+
+  /** Those that no claim in flight may need. */
+  get #spareSlots(): number {
+    return this.#freeSlots - this.#claims.expectedSlots;
+  }
+
+  /** How many more jobs of batches the session can own. */
+  get #roomForBatches(): number {
+    return Math.min(MAX_CLAIMS - this.#reports.held, this.#batches.maxClaims - this.#reports.heldForBatches);
   }
 
   #changed(now: number): Action<W>[] {
@@ -196,12 +216,44 @@ export class WorkerCore<W extends Work = Work> {
   }
 
   #claimMore(now: number): void {
+    if (this.#batches.isGathering) this.#fillBatches();
     const { held, hasSent, hasJobs } = this.#reports;
-    const count = Math.min(this.#freeSlots, MAX_CLAIMS - held) - this.#claims.expected;
-    if (count > 0) this.#claims.send(count, this.#filter.names(now), hasSent, hasJobs, now);
+    const count = Math.min(this.#spareSlots, MAX_CLAIMS - held - this.#claims.expected);
+    if (count <= 0) return;
+    const room = this.#roomForBatches - this.#claims.expected;
+    // The claim must not hold the slots when a batch becomes due.
+    const maxWait = Math.min(Math.ceil(this.#gatheringEnd - now), room > 0 ? Infinity : CRAMPED_SLICE);
+    if (room > 0) this.#claims.send(Math.min(count, room), this.#filter.names(now), hasSent, hasJobs, maxWait, now);
+    else this.#claims.send(count, this.#filter.only(this.#batches.others, now), hasSent, hasJobs, maxWait, now);
   }
 
-  #take(work: W, claim: ClaimRequest, now: number): void {
+  #fillBatches(): void {
+    while (this.#spareSlots > 0) {
+      const room = this.#roomForBatches - this.#claims.expected;
+      const unfilled = room > 0 && this.#batches.takeUnfilled();
+      if (!unfilled) return;
+      this.#claims.fill(unfilled.name, Math.min(unfilled.count, room));
+    }
+  }
+
+  #startBatches(now: number): void {
+    while (this.#spareSlots > 0) {
+      const works = this.#batches.takeDue(now, this.#roomForBatches <= 0);
+      if (!works) break;
+      this.#actions.add({ kind: "startBatch", works });
+    }
+    if (this.#freeSlots <= 0) this.#dropGathered((_, leavesAt) => leavesAt <= now, abandon({ unstarted: true }));
+  }
+
+  #dropGathered(test: (work: W, leavesAt: number) => boolean, ending: Ending | undefined): void {
+    for (const work of this.#batches.remove(test)) {
+      this.#running = without(this.#running, work.key);
+      this.#reports.send(work, ending);
+    }
+  }
+
+  /** `isFull`: the claim has got all the jobs that it asked for. */
+  #take(work: W, claim: ClaimRequest, isFull: boolean, now: number): void {
     work.session = this.#claims.session as number;
     work.claimedAt = now;
     this.#reports.held++;
@@ -209,7 +261,12 @@ export class WorkerCore<W extends Work = Work> {
     if (ending) this.#reports.send(work, ending);
     else {
       this.#running.set(work.key, work);
-      this.#actions.add({ kind: "start", work });
+      const rules = this.#settings.batchOf?.(work.job.name);
+      if (rules) {
+        work.isForBatch = true;
+        this.#reports.heldForBatches++;
+        this.#batches.gather(work, rules, isFull);
+      } else this.#actions.add({ kind: "start", work });
     }
   }
 
@@ -231,22 +288,27 @@ export class WorkerCore<W extends Work = Work> {
     return this.#settings.tasks.has(work.job.name) ? undefined : this.#filter.unknown(work, claim, now);
   }
 
-  /** Only the first verdict counts. */
+  /** Only the first verdict counts. A batch's handler goes on until all its jobs have one. */
   #end(work: W, verdict: Ending | undefined, reason: JobboardError, now: number): void {
     if (this.#running.get(work.key) !== work || work.verdict) return;
     work.verdict = { ending: verdict, time: now };
-    this.#told.set(work, now + END_TIMEOUT);
+    const works = work.batch ? ([...work.batch.works] as W[]) : [work];
+    if (!works.every((each) => each.verdict)) return;
     if (reason.code === "claim_lost") this.#actions.log("warn", `${work.title} is told to stop, since ${reason.message}`);
-    this.#actions.add({ kind: "end", work, reason });
+    for (const each of works) {
+      this.#told.set(each, now + END_TIMEOUT);
+      this.#actions.add({ kind: "end", work: each, reason });
+    }
   }
 
   #giveUp(work: W): void {
-    this.#actions.log("warn", `${work.title} ignores run.signal; this worker won't start the job again until it returns`);
+    const problem = `ignores ${work.batch ? "batch" : "run"}.signal; this worker won't start the job again until it returns`;
+    if (work.batch?.isNews(problem) ?? true) this.#actions.log("warn", `${work.title} ${problem}`);
     this.#told.delete(work);
     work.isStuck = true;
     this.#reports.report(work, work.verdict?.ending);
     // Beyond that, they keep their slots, so that they can't pile up.
-    if (this.#slotless.size < this.#settings.concurrency) this.#slotless.add(work);
+    if (this.#slotless.size < this.#settings.concurrency) this.#slotless.add(work.batch ?? work);
   }
 
   #stop(now: number, failure?: { error: unknown }): void {
@@ -255,6 +317,7 @@ export class WorkerCore<W extends Work = Work> {
     this.#graceEnd = now + this.#settings.grace;
     this.#failure = failure;
     this.#actions.add({ kind: "cancel" });
+    this.#dropGathered(() => true, abandon({ unstarted: true }));
   }
 
   /** Lets the running jobs finish within the grace period, and reports them. */

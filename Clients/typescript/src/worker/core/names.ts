@@ -28,6 +28,11 @@ export class NameFilter<W extends Work> {
     return now < this.#usedUntil && this.#isUsable(now) ? [...this.#tasks.keys()] : undefined;
   }
 
+  /** For a claim that should bring only some of the tasks' jobs. */
+  only(names: readonly string[], now: number): readonly string[] | undefined {
+    return this.#isUsable(now) ? names : undefined;
+  }
+
   /** The ending of a job that has no task. `claim` has brought it. */
   unknown({ job }: W, claim: ClaimRequest, now: number): Ending {
     const problem = `no task is named ${shown(job.name)}; job ${job.uuid}`;

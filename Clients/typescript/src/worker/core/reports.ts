@@ -52,6 +52,8 @@ interface Keeping {
 export class Reports<W extends Work> {
   /** The claims that are not forgotten. */
   held = 0;
+  /** Those among them that are for batches. */
+  heldForBatches = 0;
   /** There are new reports, with which a claim can travel. The core resets this. */
   hasSent = false;
   /** When `tick` is due. */
@@ -90,7 +92,7 @@ export class Reports<W extends Work> {
     const ending = given && work.isLast ? asLast(given) : given;
     if (ending?.action === "trash") this.#actions.log("error", `${work.title} goes to the trash: ${ending.reason ?? "rejected"}`);
     if (ending?.action === "hold") this.#actions.log("warn", `${work.title} is held: ${ending.reason}`);
-    if (ending?.action === "abandon" && ending.failure) {
+    if (ending?.action === "abandon" && ending.failure && (work.batch?.isNews(ending.failure) ?? true)) {
       const failures = work.failures;
       const limit = work.job.max_failures;
       const fate = limit && failures + 1 >= limit ? "goes to the trash" : "will run again";
@@ -235,6 +237,7 @@ export class Reports<W extends Work> {
     if (work.isForgotten) return;
     work.isForgotten = true;
     this.held--;
+    if (work.isForBatch) this.heldForBatches--;
     if (this.#waiting.size > 0 && this.#waiting.delete(work)) this.#retries.delete(work);
     this.#actions.add({ kind: "forget", work, isDoubted });
   }
