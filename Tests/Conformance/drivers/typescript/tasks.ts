@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { type App, JobboardError, Reject, Retry, type Run } from "jobboard";
+import { type App, type Batch, JobboardError, Reject, Retry, type Run } from "jobboard";
 import { type Given, newJob, say } from "./spelling.js";
 
 class Declined extends Error {}
@@ -19,6 +19,20 @@ function fail({ how, times, delay_ms = 0 }: Given, run: Run): string {
   if (how === "retry") throw new Retry(delay_ms);
   if (how === "reject") throw new Reject("boom");
   throw how === "panic" ? "boom" : new Error("boom");
+}
+
+async function bulk(items: Given[], { jobs, signal }: Batch): Promise<unknown[]> {
+  const uuids = jobs.map((job) => job.uuid);
+  say({ event: "batch", uuids });
+  await setTimeout(Math.max(...items.map((item) => item?.ms ?? 0)), null, { signal }).catch(() => {
+    say({ event: "stopped", uuid: uuids[0] });
+    throw signal.reason;
+  });
+  if (items.some((item) => item?.how === "throw")) throw new Error("boom");
+  if (items.some((item) => item?.how === "throw_reject")) throw new Reject("boom");
+  return items.map((item) =>
+    item?.how === "error" ? new Error("boom") : item?.how === "reject" ? new Reject("boom") : item?.value,
+  );
 }
 
 async function carryOut(app: App, run: Run, given: Given): Promise<unknown> {
@@ -75,6 +89,8 @@ export function defineTasks(app: App): void {
     await run.saveCheckpoint(value);
     throw new Error("boom");
   });
+  app.task("bulk", { batch: 20, batchWait: 300 }, bulk);
+  app.task("bulk_slow", { batch: 20, batchWait: "60s" }, bulk);
   app.task("trace", (_, run) => run.traceparent);
   app.task("flow", async ({ program }: Given, run) => {
     const results: unknown[] = [];
