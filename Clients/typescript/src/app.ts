@@ -3,11 +3,20 @@ import type { CheckOptions, Finding } from "./check.js";
 import { JobHandle } from "./handle.js";
 import { Settings } from "./job-settings.js";
 import { Link, signalMembers } from "./link.js";
-import type { CountQuery, GroupOptions, GroupPolicy, PauseOptions, ResumeOptions } from "./management.js";
-import { groupBody, pauseBody, resumeBody } from "./management.js";
+import type {
+  CountQuery,
+  GroupOptions,
+  GroupPauseOptions,
+  GroupPolicy,
+  PauseOptions,
+  PolicyOptions,
+  ResumeOptions,
+} from "./management.js";
+import { deletionBody, groupBody, groupPauseBody, pauseBody, resumeBody } from "./management.js";
 import { modelOf } from "./model-of.js";
 import type { BoardEvent, Job, Schedule, Stored } from "./models.js";
 import { WAIT_SLICE } from "./net/cluster.js";
+import { inFormat7 } from "./net/formats.js";
 import type { Answers, WireSchedule } from "./net/wire.js";
 import { checkedJob, NewJob } from "./new-job.js";
 import type {
@@ -258,7 +267,17 @@ export class App {
     await this.#manage("resume", resumeBody(options), options);
   }
 
-  /** Limits each group that matches. `pattern` is a group's name, or a prefix followed by `*`. */
+  /** Lets no job of one group be claimed. Posts and running jobs go on. It replaces an earlier pause of the group. */
+  async pauseGroup(group: string, options: GroupPauseOptions = {}): Promise<void> {
+    await inFormat7(this.#manage("groups/pause", groupPauseBody(group, options), options));
+  }
+
+  /** Ends a group's pause. */
+  async resumeGroup(group: string, options: BoardOptions = {}): Promise<void> {
+    await inFormat7(this.#manage("groups/resume", JSON.stringify({ group }), checkKeys(options, ["board", "signal"])));
+  }
+
+  /** Limits each group that matches, or all of them `together`. `pattern` is a group's name, or a prefix followed by `*`. */
   async setGroup(pattern: string, options: GroupOptions): Promise<void> {
     await this.#manage("groups/set", groupBody(pattern, options), options);
   }
@@ -266,15 +285,16 @@ export class App {
   /** Reads all limits that are set for a board's groups. */
   async groupPolicies(options: BoardOptions = {}): Promise<GroupPolicy[]> {
     const { board, signal } = checkKeys(options, ["board", "signal"]);
-    // Each page of groups has all policies.
     const path = `${this.#path(board)}/groups`;
-    const query = { limit: 1 };
-    return modelOf((await this.link.send<Answers["listGroups"]>({ method: "GET", path, query, signal })).policies);
+    // A page of groups has all policies unless they are many. Older clusters have no other route.
+    const page = await this.link.send<Answers["listGroups"]>({ method: "GET", path, query: { limit: 1 }, signal });
+    const readAll = () => this.link.send<Pick<typeof page, "policies">>({ method: "GET", path: `${path}/policies`, signal });
+    return modelOf((page.policy_count > page.policies.length ? await readAll() : page).policies);
   }
 
   /** Deletes the limits that were set with this pattern. The jobs stay. Throws `not_found` if there are none. */
-  async deleteGroup(pattern: string, options: BoardOptions = {}): Promise<void> {
-    await this.#manage("groups/delete", JSON.stringify({ pattern }), checkKeys(options, ["board", "signal"]));
+  async deleteGroup(pattern: string, options: PolicyOptions = {}): Promise<void> {
+    await this.#manage("groups/delete", deletionBody(pattern, options), options);
   }
 
   /** Gives a board's events in order, each once, whichever node answers. Throws `compacted` if it falls too far behind. */

@@ -45,7 +45,7 @@ export class JobHandle<Result = unknown> {
     return modelOf(await this.#link.send<WireJob>({ method: "GET", path: this.#path, signal }));
   }
 
-  /** Waits for the job's result. Throws `job_failed` if the job is trashed or cancelled, and `timeout` after `timeout`. */
+  /** Waits for the job's result. Throws `job_failed` if it is trashed, cancelled or superseded, and `timeout` after `timeout`. */
   async result(options: CallOptions & { timeout?: Duration | undefined } = {}): Promise<Result> {
     checkKeys(options, ["timeout", "signal"]);
     const { timeout, signal } = options;

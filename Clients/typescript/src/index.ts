@@ -3,7 +3,17 @@ export type { CheckOptions, Finding } from "./check.js";
 export { type ErrorCode, JobboardError, type Outcome, Reject, Retry, Suspended } from "./errors.js";
 export type { JobHandle } from "./handle.js";
 export type { JobLogger, LogLine } from "./log.js";
-export type { CountQuery, GroupOptions, GroupPolicy, PauseOptions, Rate, RestoreOptions, ResumeOptions } from "./management.js";
+export type {
+  CountQuery,
+  GroupOptions,
+  GroupPauseOptions,
+  GroupPolicy,
+  PauseOptions,
+  PolicyOptions,
+  Rate,
+  RestoreOptions,
+  ResumeOptions,
+} from "./management.js";
 export type {
   BoardEvent,
   Book,

@@ -17,6 +17,7 @@ const expecting =
   };
 const text = expecting("a string", (value) => typeof value === "string");
 const count = expecting("a whole number", Number.isSafeInteger);
+const flag = expecting("true or false", (value) => typeof value === "boolean");
 const list = expecting("an array", Array.isArray);
 const hook = expecting(
   "a job or a task",
@@ -44,6 +45,8 @@ const FIELDS: Record<keyof JobOptions, [string, Conversion]> = {
   book: ["book", (book: Book) => ({ uuid: uuidText(book.uuid), name: text(book.name, "a book's name") })],
   traceparent: ["traceparent", text],
   group: ["group", text],
+  // Clusters before format 7 don't know the key.
+  inherit: ["inherit", (value: boolean, option) => (flag(value, option) ? null : false)],
   after: [
     "after",
     (jobs: string[], option) => list(jobs, option).map((job) => uuidText((job as { uuid?: string })?.uuid ?? job)),

@@ -47,6 +47,9 @@ export interface PauseOptions extends BoardOptions {
   duration?: Duration | undefined;
 }
 
+/** Why `App.pauseGroup` pauses a group, and for how long. */
+export type GroupPauseOptions = Omit<PauseOptions, "name" | "posts" | "claims">;
+
 /** At most `count` claims in each period. */
 export interface Rate {
   /** The claims in each period. */
@@ -57,15 +60,24 @@ export interface Rate {
   burst?: number | undefined;
 }
 
+/** Which of a pattern's two policies a call is about. */
+export interface PolicyOptions extends BoardOptions {
+  /**
+   * The shared limit, which binds all matching groups in sum, besides each one's own policy. It can have only `running` and
+   * `rates`. With the pattern `*`, it binds the whole board. Default: false.
+   */
+  together?: boolean | undefined;
+}
+
 /** The limits that `App.setGroup` gives each group. Omitted ones stay as they are. */
-export interface GroupOptions extends BoardOptions {
+export interface GroupOptions extends PolicyOptions {
   /** How many of its jobs can be claimed at once. */
   running?: number | undefined;
   /** Up to 3 limits on how often its jobs are claimed. To remove them all, use `reset`. */
   rates?: readonly Rate[] | undefined;
   /** Its share of claims, compared with other busy groups. Default: 1. */
   weight?: number | undefined;
-  /** With `fifo`, only its oldest job can be claimed. Default: `ready`. */
+  /** With `fifo`, only its oldest job can be claimed. A policy that takes `fifo` from a group must set this. Default: `ready`. */
   order?: "ready" | "fifo" | undefined;
   /** How many unclaimed and claimed jobs it can have. */
   maxJobs?: number | undefined;
@@ -87,6 +99,8 @@ export interface GroupPolicy {
   order?: "ready" | "fifo";
   /** How many unclaimed and claimed jobs it can have. */
   maxJobs?: number;
+  /** It is a shared limit, which binds the groups in sum. */
+  together?: boolean;
 }
 
 /** Unlike `JSON.stringify`, it doesn't turn `NaN` into null, which would count as omitted. */
@@ -106,15 +120,21 @@ export function restoration(options: RestoreOptions): { route: string; body: str
 /** @internal */
 export function pauseBody(options: PauseOptions): string {
   checkKeys(options, ["name", "posts", "claims", "reason", "until", "duration", "board", "signal"]);
-  const { name, posts = false, claims = true, reason, until, duration } = options;
-  return bodyOf({
-    in: posts,
-    out: claims,
-    name,
+  const { name, posts = false, claims = true } = options;
+  return bodyOf({ in: posts, out: claims, name, ...pauseFields(options) });
+}
+
+/** @internal */
+export function groupPauseBody(group: string, options: GroupPauseOptions): string {
+  return bodyOf({ group, ...pauseFields(checkKeys(options, ["reason", "until", "duration", "board", "signal"])) });
+}
+
+function pauseFields({ reason, until, duration }: GroupPauseOptions): object {
+  return {
     reason,
     until: until === undefined ? undefined : timestamp(until, "until"),
     for_ms: duration === undefined ? undefined : toMilliseconds(duration, "duration"),
-  });
+  };
 }
 
 /** @internal */
@@ -125,10 +145,21 @@ export function resumeBody(options: ResumeOptions): string {
 
 /** @internal */
 export function groupBody(pattern: string, options: GroupOptions): string {
-  checkKeys(options, ["running", "rates", "weight", "order", "maxJobs", "reset", "board", "signal"]);
+  checkKeys(options, ["running", "rates", "weight", "order", "maxJobs", "reset", "together", "board", "signal"]);
   const { running, rates, weight, order, maxJobs, reset } = options;
   if (rates !== undefined && !Array.isArray(rates)) throw invalid(`rates must be an array; got ${shown(rates)}`);
-  return bodyOf({ pattern, running, rates: rates?.map(rateFields), weight, order, max_jobs: maxJobs, reset });
+  const limits = { running, rates: rates?.map(rateFields), weight, order, max_jobs: maxJobs };
+  return bodyOf({ ...policyFields(pattern, options), ...limits, reset });
+}
+
+/** @internal */
+export function deletionBody(pattern: string, options: PolicyOptions): string {
+  return bodyOf(policyFields(pattern, checkKeys(options, ["together", "board", "signal"])));
+}
+
+/** Clusters before format 7 don't know `together`. */
+function policyFields(pattern: string, { together }: PolicyOptions): object {
+  return { pattern, together: together === false ? undefined : together };
 }
 
 function rateFields(rate: Rate): object {

@@ -99,8 +99,9 @@ export interface JobTemplate {
   key?: string;
   keyUntil?: "claimed" | "ended" | Date;
   keyForMs?: number;
-  onConflict?: "same" | "refuse" | "replace" | "extend_delay";
+  onConflict?: "same" | "refuse" | "replace" | "extend_delay" | "supersede";
   maxDelayMs?: number;
+  inherit?: boolean;
   onTrash?: JobTemplate;
 }
 
@@ -142,6 +143,10 @@ export interface Job<Result = unknown> {
   traceparent?: string;
   /** The group whose limits apply to it. */
   group?: string;
+  /** It has `group` from its caller, so that group's `fifo`, `maxJobs` and fan-ins ignore it. */
+  groupInherited?: boolean;
+  /** A newer job with its key has taken its place. It can't be restored. */
+  superseded?: boolean;
 
   /** The worker that has claimed it. */
   owner?: string;
@@ -289,6 +294,10 @@ export interface BoardEvent {
   uuid?: string;
   /** The job's name. */
   name?: string;
+  /** The job's group. */
+  group?: string;
+  /** The job's tags, if it has any. */
+  tags?: string[];
   /** The worker whose claim it concerns. */
   owner?: string;
   /** The fence of that claim. */

@@ -71,7 +71,7 @@ export interface JobOptions {
   board?: string | undefined;
   /** The job's id. Posting the same job with it again has no effect. Default: a random one. */
   uuid?: string | undefined;
-  /** Jobs of a higher priority are claimed first. Default: `NORMAL`. */
+  /** Jobs of a higher priority are claimed first. Default: `NORMAL`, or for a child its caller's. */
   priority?: Priority | undefined;
   /** How long after the post the job can first be claimed. */
   delay?: Duration | undefined;
@@ -87,7 +87,7 @@ export interface JobOptions {
   maxFailures?: number | null | undefined;
   /** The job is trashed after this many expired leases or sessions; 0 for no limit. Default: 16. */
   maxLostClaims?: number | undefined;
-  /** Up to 8 labels, for filters. */
+  /** Up to 8 labels, for filters. A child, follow-up or `onTrash` job also gets those of the job that it comes from. */
   tags?: readonly string[] | undefined;
   /** Prevents duplicates, since only one job can hold a key at a time. */
   key?: string | undefined;
@@ -98,16 +98,19 @@ export interface JobOptions {
   /**
    * What the post does if another job holds the key.
    * By default it returns that job, but refuses one of another name, and for a task's constant key one with other details.
+   * `supersede` cancels that job in any state, and the new one starts when the old run and its `onTrash` job have ended.
    */
-  onConflict?: "same" | "refuse" | "replace" | "extend_delay" | undefined;
+  onConflict?: "same" | "refuse" | "replace" | "extend_delay" | "supersede" | undefined;
   /** How long after the job's first post `replace` and `extend_delay` can delay it at most. */
   maxDelay?: Duration | undefined;
   /** A logbook that the job points to. */
   book?: Book | undefined;
   /** A W3C trace context; `null` keeps the job out of any trace. Default: the app's hook, then the trace of the calling run. */
   traceparent?: string | null | undefined;
-  /** The group whose limits apply to the job. */
+  /** The group whose limits apply to the job. Default: none, or for a child on its caller's board the caller's. */
   group?: string | undefined;
+  /** Whether a child, follow-up or `onTrash` job inherits a priority, tags and group as those options say. Default: true. */
+  inherit?: boolean | undefined;
   /** Up to 64 jobs of the same board that must be complete first. */
   after?: readonly (string | { readonly uuid: string })[] | undefined;
   /** A group that must have no unclaimed or claimed jobs first. */
@@ -244,7 +247,7 @@ export interface WatchOptions extends BoardOptions {
   from?: string | undefined;
   /** Only these kinds. */
   kinds?: readonly EventKind[] | undefined;
-  /** Conditions such as `name^=re failure~timeout`. */
+  /** Conditions such as `name^=re failure~timeout`, `group=tenant:7` or `tag=urgent`. */
   filter?: string | undefined;
   /** Only the events of the job with this id. */
   job?: string | undefined;

@@ -129,9 +129,9 @@ export interface Run<Input = unknown> {
   /** The job's W3C trace context. Its posts, follow-ups and children inherit it. */
   readonly traceparent: string | undefined;
   /**
-   * Tells the handler to end. The reason is `Suspended`, or has the code `timeout`, `claim_lost` (the job was cancelled or
-   * released, or the session has expired) or `worker_stopped` (the grace period is over). Read inside a step, it is also aborted
-   * at that step's timeout.
+   * Tells the handler to end. The reason is `Suspended`, or has the code `timeout`, `claim_lost` (the job was cancelled,
+   * superseded or released, or the session has expired) or `worker_stopped` (the grace period is over). Read inside a step, it is
+   * also aborted at that step's timeout.
    */
   readonly signal: AbortSignal;
   /** What this or an earlier run has saved last, or undefined. */

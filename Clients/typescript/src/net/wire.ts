@@ -11,7 +11,7 @@ export interface Answers {
     boards?: string[] | null; who_prefix?: string | null };
   keepSession: { session: number; expires_in_ms: number; fences: number[];
     claims: { board: string; uuid: string; fence: number }[] };
-  listGroups: { policies: WireGroupPolicy[]; groups: WireGroup[]; cursor: string | null };
+  listGroups: { policies: WireGroupPolicy[]; policy_count: number; groups: WireGroup[]; cursor: string | null };
   listJobs: { jobs: WireJob[]; cursor: string | null; position: number; lost_ranges?: WireLostRange[] | null;
     scanned?: number | null; unreadable?: number | null };
   listParents: { jobs: WireJob[]; cursor: string | null; total: number };
@@ -47,7 +47,7 @@ export interface WireJob {
   suspended?: WireSuspension | null; steps?: WireStep[] | null; signals?: WireSignal[] | null; omitted_steps?: number | null;
   overcome_failures?: number | null; step_failures?: number | null; lost_signals?: number | null; strict?: string | null;
   held?: WireHold | null; warnings?: string[] | null; duplicate?: boolean | null; partial?: boolean | null; gone?: boolean | null;
-  may_be_outdated?: boolean | null;
+  may_be_outdated?: boolean | null; group_inherited?: boolean | null; superseded?: boolean | null;
 }
 
 export interface WireOutcome {
@@ -64,12 +64,12 @@ export interface WireOutputEntry {
 
 export interface WireGroupPolicy {
   pattern: string; running?: number | null; rates?: { count: number; per_ms: number; burst?: number | null }[] | null;
-  weight?: number | null; order?: "ready" | "fifo" | null; max_jobs?: number | null;
+  weight?: number | null; order?: "ready" | "fifo" | null; max_jobs?: number | null; together?: boolean | null;
 }
 
 export interface WireGroup {
-  group: string; unclaimed: number; ready: number; claimed: number; trashed: number; limited_by: string | null;
-  limited_until: string | null; policy: WireGroupPolicy | null;
+  group: string; unclaimed: number; ready: number; claimed: number; trashed: number; complete: number; limited_by: string | null;
+  limited_until: string | null; pause_reason: string | null; policy: WireGroupPolicy | null;
 }
 
 export interface WireLostRange {
@@ -97,7 +97,8 @@ export interface WireEvent {
   "RESTORED" | "PURGED" | "PAUSED" | "RESUMED" | "CHANGED" | "REPLACED" | "BULK_STARTED" | "BULK_DONE" | "MISSED" | "SUSPENDED" |
   "WOKEN" | "SIGNALLED" | "CONTINUED" | "RECORDED_LATE" | "SIGNALS_LOST"; at: string; board: string; uuid: string | null;
   job: string | null; name: string | null; owner: string | null; fence: number | null; failure: string | null;
-  step?: string | null; in?: boolean | null; out?: boolean | null; bulk?: number | null; cursor: string;
+  step?: string | null; in?: boolean | null; out?: boolean | null; bulk?: number | null; group?: string | null;
+  tags?: string[] | null; cursor: string;
 }
 
 export interface WireBook {
@@ -108,7 +109,7 @@ export interface WireTrashHook {
   name: string; priority?: "VERY_HIGH" | "HIGH" | "NORMAL" | "LOW" | "VERY_LOW" | null; details?: unknown; book?: WireBook | null;
   not_before?: string | null; max_failures?: number | null; max_lost_claims?: number | null; tags?: string[] | null;
   lease_ms?: number | null; max_failures_is_default?: boolean | null; group?: string | null; max_run_ms?: number | null;
-  delay_ms?: number | null; expires_after_ms?: number | null;
+  delay_ms?: number | null; expires_after_ms?: number | null; inherit?: boolean | null;
 }
 
 export interface WireJobLink {
@@ -136,8 +137,8 @@ export interface WireNewJob {
   lease_ms?: number | null; max_failures_is_default?: boolean | null; group?: string | null; after?: string[] | null;
   after_group?: string | null; after_failed?: "trash" | "run" | "wait" | null; max_run_ms?: number | null;
   on_trash?: WireTrashHook | null; key_for_ms?: number | null;
-  on_conflict?: "same" | "refuse" | "replace" | "extend_delay" | null; delay_ms?: number | null; expires_after_ms?: number | null;
-  max_delay_ms?: number | null;
+  on_conflict?: "same" | "refuse" | "replace" | "extend_delay" | "supersede" | null; delay_ms?: number | null;
+  expires_after_ms?: number | null; max_delay_ms?: number | null; inherit?: boolean | null; group_inherited?: boolean | null;
 }
 
 export interface WireScheduleOutcome {

@@ -103,7 +103,8 @@ export function jobFailed(what: string, failure: unknown, details: object = {}):
   // Python's workers up to 0.6.0 and scripts store a traceback, which ends with its error.
   const isTraceback = lines[0]?.startsWith(TRACEBACK) || (typeof failure === "string" && isCutTraceback(failure));
   const line = isTraceback ? lines.filter((each) => /^\S/.test(each)).at(-1) : lines[0];
-  const fate = failure === "cancelled" ? "was cancelled" : `is in the trash${line ? `: ${line}` : ""}`;
+  const isCancelled = failure === "cancelled" || failure === "superseded";
+  const fate = isCancelled ? "was cancelled" : `is in the trash${line ? `: ${line}` : ""}`;
   return new JobboardError("job_failed", `${what} ${fate}`, { details: { ...details, failure } });
 }
 

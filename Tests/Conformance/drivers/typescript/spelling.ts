@@ -29,6 +29,7 @@ const OPTIONS: Record<string, keyof JobOptions> = {
   book: "book",
   traceparent: "traceparent",
   group: "group",
+  inherit: "inherit",
   after: "after",
   after_group: "afterGroup",
   after_failed: "afterFailed",
