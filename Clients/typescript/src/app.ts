@@ -3,16 +3,26 @@ import type { CheckOptions, Finding } from "./check.js";
 import { JobHandle } from "./handle.js";
 import { Settings } from "./job-settings.js";
 import { Link, signalMembers } from "./link.js";
-import type { CountQuery, GroupOptions, GroupPolicy, PauseOptions, ResumeOptions } from "./management.js";
-import { groupBody, pauseBody, resumeBody } from "./management.js";
+import type {
+  CountQuery,
+  GroupOptions,
+  GroupPauseOptions,
+  GroupPolicy,
+  PauseOptions,
+  PolicyOptions,
+  ResumeOptions,
+} from "./management.js";
+import { deletionBody, groupBody, groupPauseBody, pauseBody, resumeBody } from "./management.js";
 import { modelOf } from "./model-of.js";
 import type { BoardEvent, Job, Schedule, Stored } from "./models.js";
 import { WAIT_SLICE } from "./net/cluster.js";
+import { inFormat7 } from "./net/formats.js";
 import type { Answers, WireSchedule } from "./net/wire.js";
 import { checkedJob, NewJob } from "./new-job.js";
 import type {
   AppOptions,
   AskOptions,
+  BatchTaskOptions,
   BoardOptions,
   CallOptions,
   Definition,
@@ -27,7 +37,7 @@ import type {
 } from "./options.js";
 import { post, postAll } from "./posting.js";
 import { checkRules, type Rules, rulesOf } from "./rules.js";
-import type { Handler, Middleware, StepMiddleware } from "./run.js";
+import type { BatchHandler, BatchMiddleware, BatchOutcomes, BatchResult, Handler, Middleware, StepMiddleware } from "./run.js";
 import type { StandardSchema } from "./schema.js";
 import { Task } from "./task.js";
 import { shareClass } from "./values/copies.js";
@@ -59,6 +69,8 @@ export class App {
   readonly middleware: Middleware[] = [];
   /** @internal */
   readonly stepMiddleware: StepMiddleware[] = [];
+  /** @internal */
+  readonly batchMiddleware: BatchMiddleware[] = [];
   #link: Link | undefined;
 
   /** Makes an app without tasks. Its files and the environment are first read at its first call. */
@@ -110,7 +122,19 @@ export class App {
     options: KeyedTaskOptions<Details> & { schema?: undefined },
     handler: Handler<Details, Result, Details>,
   ): Task<Details, Stored<Awaited<Result>>>;
-  /** Declares such a task that another program runs. */
+  /** Defines a task whose handler takes a batch of a schema's outputs. A job whose details don't fit is left out. */
+  task<Input, Output, Outcomes extends BatchOutcomes>(
+    name: string,
+    options: BatchTaskOptions<Input> & { schema: StandardSchema<Input, Output> },
+    handler: BatchHandler<Output, Outcomes>,
+  ): Task<Input, BatchResult<Awaited<Outcomes>>>;
+  /** Defines a task whose handler takes a batch. Its jobs are posted one by one, and each has its own result. */
+  task<Details, Outcomes extends BatchOutcomes = BatchOutcomes>(
+    name: string,
+    options: BatchTaskOptions<Details> & { schema?: undefined },
+    handler: BatchHandler<Details, Outcomes>,
+  ): Task<Details, BatchResult<Awaited<Outcomes>>>;
+  /** Declares a task with a key function that another program runs. */
   task<Details = unknown, Result = unknown>(
     name: string,
     options: KeyedTaskOptions<Details> & { schema?: StandardSchema<Details, unknown> },
@@ -120,17 +144,17 @@ export class App {
     name: string,
     options?: TaskConfig & { schema?: StandardSchema<Details, unknown> },
   ): Task<Details, Result>;
-  task(name: string, second: Definition | Rules["handler"] = {}, third?: Rules["handler"]): Task<never> {
+  task(name: string, second: Definition | Rules["handler"] = {}, third?: unknown): Task<never> {
     if (typeof second === "function" && third !== undefined) throw invalid("a task's options come before its handler");
-    const [options, handler]: [Definition, Rules["handler"]] = typeof second === "function" ? [{}, second] : [second, third];
-    const rules = rulesOf(options, handler);
+    const [options, handler]: [Definition, unknown] = typeof second === "function" ? [{}, second] : [second, third];
+    const rules = rulesOf(options, handler as Rules["handler"]);
     const task = new Task(this, name, options);
     if (handler && this.tasks.has(name)) throw invalid(`the task ${shown(name)} is defined twice`);
     if (handler) this.tasks.set(name, rules);
     return task;
   }
 
-  /** Adds middleware around every run. The first is the outermost. */
+  /** Adds middleware around every run, except in batches. The first is the outermost. */
   use(middleware: Middleware): this {
     this.middleware.push(checkedMiddleware(middleware));
     return this;
@@ -139,6 +163,12 @@ export class App {
   /** Adds middleware around every attempt of a step. The first is the outermost. */
   useForSteps(middleware: StepMiddleware): this {
     this.stepMiddleware.push(checkedMiddleware(middleware));
+    return this;
+  }
+
+  /** Adds middleware around every batch. The first is the outermost. */
+  useForBatches(middleware: BatchMiddleware): this {
+    this.batchMiddleware.push(checkedMiddleware(middleware));
     return this;
   }
 
@@ -237,7 +267,17 @@ export class App {
     await this.#manage("resume", resumeBody(options), options);
   }
 
-  /** Limits each group that matches. `pattern` is a group's name, or a prefix followed by `*`. */
+  /** Lets no job of one group be claimed. Posts and running jobs go on. It replaces an earlier pause of the group. */
+  async pauseGroup(group: string, options: GroupPauseOptions = {}): Promise<void> {
+    await inFormat7(this.#manage("groups/pause", groupPauseBody(group, options), options));
+  }
+
+  /** Ends a group's pause. */
+  async resumeGroup(group: string, options: BoardOptions = {}): Promise<void> {
+    await inFormat7(this.#manage("groups/resume", JSON.stringify({ group }), checkKeys(options, ["board", "signal"])));
+  }
+
+  /** Limits each group that matches, or all of them `together`. `pattern` is a group's name, or a prefix followed by `*`. */
   async setGroup(pattern: string, options: GroupOptions): Promise<void> {
     await this.#manage("groups/set", groupBody(pattern, options), options);
   }
@@ -245,15 +285,16 @@ export class App {
   /** Reads all limits that are set for a board's groups. */
   async groupPolicies(options: BoardOptions = {}): Promise<GroupPolicy[]> {
     const { board, signal } = checkKeys(options, ["board", "signal"]);
-    // Each page of groups has all policies.
     const path = `${this.#path(board)}/groups`;
-    const query = { limit: 1 };
-    return modelOf((await this.link.send<Answers["listGroups"]>({ method: "GET", path, query, signal })).policies);
+    // A page of groups has all policies unless they are many. Older clusters have no other route.
+    const page = await this.link.send<Answers["listGroups"]>({ method: "GET", path, query: { limit: 1 }, signal });
+    const readAll = () => this.link.send<Pick<typeof page, "policies">>({ method: "GET", path: `${path}/policies`, signal });
+    return modelOf((page.policy_count > page.policies.length ? await readAll() : page).policies);
   }
 
   /** Deletes the limits that were set with this pattern. The jobs stay. Throws `not_found` if there are none. */
-  async deleteGroup(pattern: string, options: BoardOptions = {}): Promise<void> {
-    await this.#manage("groups/delete", JSON.stringify({ pattern }), checkKeys(options, ["board", "signal"]));
+  async deleteGroup(pattern: string, options: PolicyOptions = {}): Promise<void> {
+    await this.#manage("groups/delete", deletionBody(pattern, options), options);
   }
 
   /** Gives a board's events in order, each once, whichever node answers. Throws `compacted` if it falls too far behind. */

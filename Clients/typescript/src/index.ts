@@ -3,7 +3,17 @@ export type { CheckOptions, Finding } from "./check.js";
 export { type ErrorCode, JobboardError, type Outcome, Reject, Retry, Suspended } from "./errors.js";
 export type { JobHandle } from "./handle.js";
 export type { JobLogger, LogLine } from "./log.js";
-export type { CountQuery, GroupOptions, GroupPolicy, PauseOptions, Rate, RestoreOptions, ResumeOptions } from "./management.js";
+export type {
+  CountQuery,
+  GroupOptions,
+  GroupPauseOptions,
+  GroupPolicy,
+  PauseOptions,
+  PolicyOptions,
+  Rate,
+  RestoreOptions,
+  ResumeOptions,
+} from "./management.js";
 export type {
   BoardEvent,
   Book,
@@ -23,6 +33,7 @@ export type { NewJob } from "./new-job.js";
 export type {
   AppOptions,
   AskOptions,
+  BatchTaskOptions,
   BoardOptions,
   CallOptions,
   JobOptions,
@@ -38,6 +49,11 @@ export type {
 } from "./options.js";
 export type { FollowOptions, JobOutput, OutputDrop, OutputEnd, OutputEntry, OutputValue, OutputVoid } from "./output.js";
 export type {
+  Batch,
+  BatchHandler,
+  BatchMiddleware,
+  BatchOutcomes,
+  BatchResult,
   Handler,
   JobRequest,
   Middleware,

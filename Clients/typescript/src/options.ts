@@ -71,7 +71,7 @@ export interface JobOptions {
   board?: string | undefined;
   /** The job's id. Posting the same job with it again has no effect. Default: a random one. */
   uuid?: string | undefined;
-  /** Jobs of a higher priority are claimed first. Default: `NORMAL`. */
+  /** Jobs of a higher priority are claimed first. Default: `NORMAL`, or for a child its caller's. */
   priority?: Priority | undefined;
   /** How long after the post the job can first be claimed. */
   delay?: Duration | undefined;
@@ -87,7 +87,7 @@ export interface JobOptions {
   maxFailures?: number | null | undefined;
   /** The job is trashed after this many expired leases or sessions; 0 for no limit. Default: 16. */
   maxLostClaims?: number | undefined;
-  /** Up to 8 labels, for filters. */
+  /** Up to 8 labels, for filters. A child, follow-up or `onTrash` job also gets those of the job that it comes from. */
   tags?: readonly string[] | undefined;
   /** Prevents duplicates, since only one job can hold a key at a time. */
   key?: string | undefined;
@@ -98,16 +98,19 @@ export interface JobOptions {
   /**
    * What the post does if another job holds the key.
    * By default it returns that job, but refuses one of another name, and for a task's constant key one with other details.
+   * `supersede` cancels that job in any state, and the new one starts when the old run and its `onTrash` job have ended.
    */
-  onConflict?: "same" | "refuse" | "replace" | "extend_delay" | undefined;
+  onConflict?: "same" | "refuse" | "replace" | "extend_delay" | "supersede" | undefined;
   /** How long after the job's first post `replace` and `extend_delay` can delay it at most. */
   maxDelay?: Duration | undefined;
   /** A logbook that the job points to. */
   book?: Book | undefined;
   /** A W3C trace context; `null` keeps the job out of any trace. Default: the app's hook, then the trace of the calling run. */
   traceparent?: string | null | undefined;
-  /** The group whose limits apply to the job. */
+  /** The group whose limits apply to the job. Default: none, or for a child on its caller's board the caller's. */
   group?: string | undefined;
+  /** Whether a child, follow-up or `onTrash` job inherits a priority, tags and group as those options say. Default: true. */
+  inherit?: boolean | undefined;
   /** Up to 64 jobs of the same board that must be complete first. */
   after?: readonly (string | { readonly uuid: string })[] | undefined;
   /** A group that must have no unclaimed or claimed jobs first. */
@@ -157,6 +160,8 @@ export interface TaskConfig extends Omit<TaskOptions, "backoff"> {
     | { first: Duration; longest?: Duration | undefined }
     | ((failure: number, error: unknown) => Duration)
     | undefined;
+  /** Only `BatchTaskOptions` can set it, since it changes what the handler gets. */
+  batch?: undefined;
 }
 
 /** The options of a task whose `key` depends on each job's details. */
@@ -168,14 +173,34 @@ export interface KeyedTaskOptions<Details> extends Omit<TaskConfig, "key"> {
   key: (details: Details) => string | null | undefined;
 }
 
+/**
+ * The options of a task whose handler takes a batch. `timeout` applies to the whole batch. `maxFailures` and `maxLostClaims`
+ * can't be 1.
+ */
+export interface BatchTaskOptions<Details> extends Omit<TaskConfig, "batch" | "key" | "atMostOnce" | "schemaOutput"> {
+  /**
+   * The most jobs that the handler gets at once, from 2 to 1,000. Each failure or lost claim divides a job's largest batch by 8,
+   * and such a batch doesn't wait to fill. A job's last attempt runs alone.
+   */
+  batch: number;
+  /**
+   * How long the first job waits for the batch to fill, but at most a quarter of its `maxRun`. A worker with `untilIdle` doesn't
+   * wait. Default: 1 s.
+   */
+  batchWait?: Duration | undefined;
+  /** The same for all jobs, or as in `KeyedTaskOptions`. */
+  key?: string | ((details: Details) => string | null | undefined) | undefined;
+}
+
 /** The options of any task, whatever its details. */
-export type Definition = (TaskConfig | KeyedTaskOptions<never>) & { schema?: StandardSchema | undefined };
+export type Definition = Omit<TaskConfig, "batch" | "key"> &
+  Partial<BatchTaskOptions<never>> & { schema?: StandardSchema | undefined };
 
 /** The options of `App.work`. */
 export interface WorkOptions {
   /** Stops the worker gracefully. */
   signal?: AbortSignal | undefined;
-  /** How many jobs run at once, up to 1,000. Default: 8. */
+  /** How many jobs run at once, up to 1,000. A batch counts as one. Default: 8. */
   concurrency?: number | undefined;
   /** The boards to serve, or their weights. Default: those of the app's tasks. */
   boards?: readonly string[] | Readonly<Record<string, number>> | undefined;
@@ -222,7 +247,7 @@ export interface WatchOptions extends BoardOptions {
   from?: string | undefined;
   /** Only these kinds. */
   kinds?: readonly EventKind[] | undefined;
-  /** Conditions such as `name^=re failure~timeout`. */
+  /** Conditions such as `name^=re failure~timeout`, `group=tenant:7` or `tag=urgent`. */
   filter?: string | undefined;
   /** Only the events of the job with this id. */
   job?: string | undefined;
