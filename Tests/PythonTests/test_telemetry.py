@@ -101,6 +101,10 @@ TASKS = """
 
     app.task(order), app.task(async_order), app.task(name="isolated_order", isolated=True)(order)
 
+    @app.task(batch=2)
+    def pair(items):
+        return [KeyError() if item["what"] == "fail" else None for item in items]
+
     def plain(what, secret):
         del secret
         act(what)
@@ -169,6 +173,19 @@ def test_runs_are_spans_and_failures_are_events(project, post, direct):
         assert crumbs == ([job.uuid] if job.uuid in [*known, *anonymous, stuck] else [])
         assert job.uuid != stuck or "in act" in event["extra"]["stack"]
         assert "hunter2" not in json.dumps(event)
+
+
+def test_a_batch_is_a_span_with_links_and_a_failed_job_has_its_own(project, post, direct):
+    project.write("program.py", "import jobboard, tasks\njobboard.Worker(tasks.app, until_idle=0).run()")
+    direct.configure(first_backoff="1h", longest_backoff="1h")
+    failed, _ = (direct.post("pair", {"what": what}, traceparent=f"00-{TRACE}-{PARENT}-01") for what in ("fail", "pass"))
+    assert project.run("program.py")[0] == 0, project.output
+    own, batch = read(project, "spans")
+    assert (own["parent_id"], own["attributes"]["error.type"]) == (f"0x{PARENT}", "KeyError")
+    assert (batch["parent_id"], batch["status"]["status_code"]) == (None, "UNSET")
+    assert batch["attributes"]["messaging.batch.message_count"] == 2
+    assert [link["context"]["span_id"] for link in batch["links"]] == [f"0x{PARENT}"]
+    assert [event["tags"]["jobboard.uuid"] for event in read(project, "events")] == [failed.uuid]
 
 
 def test_each_attempt_of_a_step_is_a_span_and_an_event(project, post):

@@ -35,9 +35,13 @@ def test_a_type_checker_sees_the_arguments_and_results_of_tasks_and_clients(proj
             reveal_type(bare.result())
             await handles(resize.post("cat.png", 1))
             resize.using(timeout=1)
+        @app.task(batch=500, batch_wait="1s", max_failures=5)
+        async def index(numbers: list[int]) -> list[str | Exception] | None: return None
+        index.using(delay=1).post(7), index([7])
+        index.post([7])
         """,
     )
     _, output = project.run("-m", "mypy", "--strict", "user.py")
-    assert re.findall(r":(\d+): error:", output) == ["7", "8", "10", "11", "13", "25"], output
+    assert re.findall(r":(\d+): error:", output) == ["7", "8", "10", "11", "13", "25", "29"], output
     revealed = re.findall(r'Revealed type is "(?:builtins\.)?(.*)"', output)
     assert revealed == ["float", "bytes", "int", "bytes", "bytes", "Any"], output

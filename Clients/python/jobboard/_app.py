@@ -22,7 +22,7 @@ from jobboard._core.values import Duration, board_name
 from jobboard._handle import JobHandle
 from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions, checked, refuse_false, warn_once, with_hook
 from jobboard._tasks import keys, signatures
-from jobboard._tasks.arguments import bind_details, by_name
+from jobboard._tasks.arguments import bind_details, by_name, item_of
 from jobboard._tasks.conversations import PostsWithSignals, async_client
 from jobboard._tasks.definitions import redefine
 from jobboard._tasks.new_jobs import make_job
@@ -39,6 +39,7 @@ if TYPE_CHECKING:
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
 _T = TypeVar("_T")
+_I = TypeVar("_I")
 Middleware = Callable[[Context], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]
 _M = TypeVar("_M", bound=Middleware)
 _H = TypeVar("_H", bound=Callable[[Post], object])
@@ -133,22 +134,45 @@ class App:
         self, /, *, name: str | None = None, board: str | None = None, **options: Unpack[TaskOptions]
     ) -> Callable[[Callable[_P, _R]], Task[_P, _R]]: ...
 
+    @overload
     def task(
-        self, function: Any = None, /, *, name: str | None = None, board: str | None = None, **options: Unpack[TaskOptions]
+        self,
+        /,
+        *,
+        batch: int,
+        batch_wait: Duration | None = None,
+        name: str | None = None,
+        board: str | None = None,
+        **options: Unpack[TaskOptions],
+    ) -> Callable[[Callable[[list[_I]], Any]], BatchTask[_I]]: ...
+
+    def task(
+        self,
+        function: Any = None,
+        /,
+        *,
+        name: str | None = None,
+        board: str | None = None,
+        batch: int | None = None,
+        batch_wait: Duration | None = None,
+        **options: Unpack[TaskOptions],
     ) -> Any:
         """Registers a function as a task. `help(jobboard.TaskOptions)` describes the options.
 
         `name`: the name of its jobs. Set it if one function makes several tasks. Default: the function's.
         `board`: where its jobs are posted. Default: the app's.
+        `batch`: the function takes a list with the items of up to this many jobs, from 2 to 1,000.
+        `batch_wait`: how long the first job of a batch waits for the others. Default: 1 s.
         """
         job_options = {"max_failures": MAX_FAILURES, **options}
         if unknown := job_options.keys() - TaskOptions.__annotations__.keys():
-            known = ", ".join([*RunOptions.__annotations__, *JobOptions.__annotations__])
+            known = ", ".join([*RunOptions.__annotations__, "batch", "batch_wait", *JobOptions.__annotations__])
             raise TypeError(f"unknown job option {unknown.pop()!r}; the options of a task are {known}")
-        rules = Rules.take(job_options, self._convert)
+        rules = Rules.take(job_options, self._convert).with_batch(batch, batch_wait, job_options)
 
         def register(function: Callable[_P, _R]) -> Task[_P, _R]:
-            task = Task(self, function, name, rules).using(board=board, **cast(JobOptions, job_options))
+            kind: type[Task[_P, Any]] = cast(Any, BatchTask) if rules.batch else Task
+            task = kind(self, function, name, rules).using(board=board, **cast(JobOptions, job_options))
             task._own_key = options.get("key")
             if (earlier := self.tasks.get(task.name)) is not None:
                 redefine(earlier, task)
@@ -202,6 +226,8 @@ class App:
         """What to call for a job. None if its name is unknown: the worker then returns the job without a failure."""
         if (task := self.tasks.get(job.name)) is None:
             return None
+        if task._rules.batch:
+            return lambda: task.function([item_of(job, task._converter)])
         return bind_details(job, task.function, task._converter, task._signature)
 
     def _rules_for(self, job: Job) -> Rules:
@@ -215,7 +241,7 @@ class App:
         task = self.tasks.get(job.name)
         return None if task is None or task._converter is None else task._converter.result
 
-    def _new_job(self, name: str, board: str | None, details: dict[str, Any], options: JobOptions, rules: Rules) -> NewJob:
+    def _new_job(self, name: str, board: str | None, details: Any, options: JobOptions, rules: Rules) -> NewJob:
         """Every job of a task is made here, however it is posted."""
         shown = self._client_for(board).board if self._post_hooks else ""
         job, options = make_job(name, shown, details, options, self._post_hooks, rules.convert)
@@ -270,8 +296,11 @@ class Task(PostsWithSignals, Generic[_P, _R]):
         self._options: JobOptions = {}
         self._own_key: object = None
         self._rules = rules
-        self._converter = _convert.Converter(function) if rules.convert else None
-        self._signature = signatures.for_binding(function)
+        self._read_parameters()
+
+    def _read_parameters(self) -> None:
+        self._converter = _convert.Converter(self.function) if self._rules.convert else None
+        self._signature = signatures.for_binding(self.function)
         for parameter in self._signature.parameters.values():
             if parameter.kind in (parameter.POSITIONAL_ONLY, parameter.VAR_POSITIONAL):
                 raise TypeError(f"the parameter {parameter} of {self.name} can't be passed by keyword, as a job's details are")
@@ -295,16 +324,20 @@ class Task(PostsWithSignals, Generic[_P, _R]):
     def job(self, /, *args: _P.args, **kwargs: _P.kwargs) -> NewJob:
         """The job that `post` would post, for `Client.post_many`. It carries the span that is current at this call."""
         try:
-            details = by_name(self._signature, self._orders, args, kwargs)
-            plain = details if self._converter is None else self._converter.dump((), details)[1]
-            options = with_hook(self._options, (), details)
+            given, by_keyword, plain = self._arguments(args, kwargs)
+            options = with_hook(self._options, given, by_keyword)
         except (InvalidArgument, TypeError) as error:
             raise (TypeError if isinstance(error, TypeError) else InvalidArgument)(f"{self.name}(): {error}") from None
         if "key" in options:
-            options = keys.with_key(self.name, options, self._signature, (), details)
+            options = keys.with_key(self.name, options, self._signature, given, by_keyword)
         job = self.app._new_job(self.name, self.board, plain, options, self._rules)
         keys.mark_constant(job, self._own_key, self._signature)
         return job
+
+    def _arguments(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> tuple[tuple[Any, ...], dict[str, Any], Any]:
+        """As a key's function and `on_trash` get them, and the details."""
+        details = by_name(self._signature, self._orders, args, kwargs)
+        return (), details, details if self._converter is None else self._converter.dump((), details)[1]
 
     @functools.cached_property
     def _orders(self) -> dict[tuple[object, ...], tuple[str, ...]]:
@@ -341,3 +374,23 @@ class Task(PostsWithSignals, Generic[_P, _R]):
 
     def __repr__(self) -> str:
         return f"<Task {self.name}>"
+
+
+class BatchTask(Task[[_I], Any], Generic[_I]):
+    """A task that is called with a list of items, and posted with one."""
+
+    def _read_parameters(self) -> None:
+        if not signatures.accepts(self.function, []):
+            raise TypeError(f"{self.name} has batch, so it must take one argument: the list of items")
+        self._converter = _convert.ItemConverter(self.function) if self._rules.convert else None
+        self._signature = signatures.ITEM
+
+    def _arguments(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> tuple[tuple[Any, ...], dict[str, Any], Any]:
+        if kwargs or len(args) != 1:
+            raise TypeError("a job of a task with batch takes one item, without a keyword")
+        # A hook may change the details.
+        return args, {}, copy.copy(args[0]) if self._converter is None else self._converter.dump(args, {})[0][0]
+
+    if TYPE_CHECKING:
+
+        def __call__(self, items: list[_I], /) -> Any: ...  # type: ignore[override]

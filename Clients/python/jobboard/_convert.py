@@ -8,6 +8,7 @@ import importlib.util
 import inspect
 import itertools
 import math
+import operator
 import sys
 import types
 import typing
@@ -221,9 +222,13 @@ def _change(sent: Any, arrived: Any, path: str) -> str | None:
 
 
 def annotated(function: Callable[..., Any], annotation: Any, what: str) -> Type:
-    """Resolves one of a function's annotations."""
+    return Type(_resolved(function, annotation, what), what)
+
+
+def _resolved(function: Callable[..., Any], annotation: Any, what: str) -> Any:
+    """One of a function's annotations."""
     if annotation is inspect.Parameter.empty:
-        return Type(annotation, what)
+        return annotation
     while isinstance(function := inspect.unwrap(function), functools.partial):
         function = function.func
     names = getattr(function, "__globals__", None) or vars(sys.modules[function.__module__])
@@ -231,7 +236,7 @@ def annotated(function: Callable[..., Any], annotation: Any, what: str) -> Type:
         hints = typing.get_type_hints(types.SimpleNamespace(__annotations__={"it": annotation}), names, include_extras=True)
     except NameError as error:
         raise InvalidArgument(f"{what} can't be converted: {error} at the top level of its module") from None
-    return Type(hints["it"], what)
+    return hints["it"]
 
 
 def result_of(function: Callable[..., Any], what: str) -> Type:
@@ -301,6 +306,44 @@ class Converter:
         except (InvalidArgument, TypeError):
             return False
         return True
+
+
+class ItemConverter(Converter):
+    """For a task that takes a batch. Its annotations are lists of what one job has."""
+
+    def __init__(self, function: Callable[..., Any]) -> None:
+        super().__init__(function)
+        self.signature = signatures.ITEM
+
+    @functools.cached_property
+    def item(self) -> Type:
+        first, *_ = signatures.for_converting(self._function).parameters.values()
+        return Type(_element(_resolved(self._function, first.annotation, first.name), first.name), "item")
+
+    @functools.cached_property
+    def result(self) -> Type:
+        returned = _resolved(self._function, signatures.for_converting(self._function).return_annotation, "the result")
+        kinds = [each if each is types.NoneType else _element(each, "the result") for each in _members(returned)]
+        results = [each for kind in kinds for each in _members(kind) if not _is_exception(each)]
+        return Type(functools.reduce(operator.or_, results or [None]), "the result")
+
+    @functools.cached_property
+    def _types(self) -> dict[object, Type]:
+        return {0: self.item}
+
+
+def _members(kind: Any) -> tuple[Any, ...]:
+    return typing.get_args(kind) if typing.get_origin(kind) in (typing.Union, types.UnionType) else (kind,)
+
+
+def _is_exception(kind: Any) -> bool:
+    return typing.get_origin(kind) is None and isinstance(kind, type) and issubclass(kind, BaseException)
+
+
+def _element(kind: Any, what: str) -> Any:
+    if kind not in (inspect.Parameter.empty, Any) and (typing.get_origin(kind) or kind) not in (list, Sequence):
+        raise InvalidArgument(f"{what} can't be converted: a task that takes a batch must annotate it as a list, not {kind}")
+    return next(iter(typing.get_args(kind)), inspect.Parameter.empty)
 
 
 def advised(error: JobboardError) -> JobboardError:

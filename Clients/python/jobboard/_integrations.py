@@ -7,6 +7,8 @@ Spans:
   replayed has none.
 - With `JOBBOARD_SEND_SPANS=1`, each call that posts gets a `PRODUCER` span like `send resize`, with its duration and any error.
   Runs are then children of that span. Follow-ups and a workflow's children get none.
+- A batch has one span, which starts a trace and links to those of its jobs. It has `messaging.batch.message_count` instead of a
+  uuid. A job that fails by itself also gets a span in its own trace. Sentry's scope names the batch's first job, without details.
 - To keep a job out of the trace, post it with `traceparent=None`. Scheduled jobs start their own traces.
 - Baggage and `tracestate` are not carried.
 
@@ -138,15 +140,15 @@ def start() -> None:
             _sentry.RunScope.inherit()
 
 
-def observing(job: Job) -> AbstractContextManager[object]:
+def observing(job: Job, batch: Sequence[Job] = ()) -> AbstractContextManager[object]:
     """Encloses a run, its middleware, and the log record of its failure. The run has a fresh `contextvars.Context`."""
-    return _observing(job) if (_TRACING in sys.modules or _SENTRY in sys.modules) and _in_use() else _UNOBSERVED
+    return _observing(job, 0, batch) if (_TRACING in sys.modules or _SENTRY in sys.modules) and _in_use() else _UNOBSERVED
 
 
 @contextmanager
-def _observing(job: Job, elapsed: float = 0) -> Iterator[list[_Observer]]:
+def _observing(job: Job, elapsed: float = 0, batch: Sequence[Job] = ()) -> Iterator[list[_Observer]]:
     observers: list[_Observer] = []
-    _each(_in_use(), lambda kind: observers.append(kind(job, elapsed)))
+    _each(_in_use(), lambda kind: observers.append(kind(job, elapsed, batch)))
     waiting = _runs[id(job)] = observers.copy()
     try:
         with ExitStack() as stack:

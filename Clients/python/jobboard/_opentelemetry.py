@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import functools
 import time
+from collections.abc import Sequence
 from contextlib import AbstractContextManager
 
 from jobboard.models import Job
 from opentelemetry import trace
+from opentelemetry.context import Context
 from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
 #: A job's field has this format, whichever propagators the program has chosen.
@@ -22,6 +24,10 @@ def traceparent(span: trace.Span | None = None) -> str | None:
     headers: dict[str, str] = {}
     _W3C.inject(headers, None if span is None else trace.set_span_in_context(span))
     return headers.get("traceparent")
+
+
+def _context_of(traceparent: str | None) -> Context:
+    return _W3C.extract({"traceparent": traceparent} if traceparent else {})
 
 
 @functools.lru_cache(maxsize=1)
@@ -65,20 +71,22 @@ class _Span:
 
 
 class RunSpan(_Span):
-    def __init__(self, job: Job, elapsed: float) -> None:
+    def __init__(self, job: Job, elapsed: float, batch: Sequence[Job]) -> None:
+        traces = dict.fromkeys(each.traceparent for each in batch if each.traceparent)
         self._span = _tracer(trace.get_tracer_provider()).start_span(
             f"process {job.name}",
-            _W3C.extract({"traceparent": job.traceparent} if job.traceparent else {}),
+            _context_of(None if batch else job.traceparent),
             trace.SpanKind.CONSUMER,
             {
                 "messaging.system": "jobboard",
                 "messaging.operation.name": "process",
                 "messaging.operation.type": "process",
                 "messaging.destination.name": job.board,
-                "messaging.message.id": job.uuid,
+                **({"messaging.batch.message_count": len(batch)} if batch else {"messaging.message.id": job.uuid}),
                 "jobboard.name": job.name,
                 "jobboard.failures": job.failures,
             },
+            [trace.Link(trace.get_current_span(_context_of(each)).get_span_context()) for each in traces],
             start_time=time.time_ns() - int(elapsed * 1e9),
         )
 

@@ -8,7 +8,7 @@ import math
 import random
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, TypedDict, cast
 
 from jobboard._core import values
@@ -26,6 +26,8 @@ Exceptions = type[BaseException] | Iterable[type[BaseException]]
 _LONGEST_DELAY = 3e9
 #: Seconds between two warnings of the same refusal on a board.
 _QUIET = 10
+#: A session owns no more claims.
+_MAX_BATCH = 1000
 _quiet_until: dict[tuple[str, str, str], float] = {}
 
 
@@ -115,6 +117,23 @@ class TaskOptions(JobOptions, RunOptions, total=False):
     `convert`: convert the arguments and the result by their annotations, with pydantic. Default: the app's.
     `strict`: has no effect, and can't be false.
 
+    Batches:
+    - The task's one parameter is a list of items. `post` takes one item, which is the job's details; dataclasses and models need
+      `convert`. A function for `key` and a task in `on_trash` get that item too. `current().jobs` has the job of each item.
+    - The task returns None, or a list with one outcome for each item, in the order in which it got them. An outcome is the job's
+      result, or an exception, which counts as if an ordinary task had raised it.
+    - If the task raises or times out, all its jobs fail. Unless it has only one, that also holds for `Reject` and `reject_on`.
+      `Retry` applies to all.
+    - Each failure or lost claim of a job divides the size of its batches by 8, and those don't wait. A job runs alone on its last
+      attempt, after a crash or two lost claims, and if it has a checkpoint or steps.
+    - A batch takes one slot, and gathered jobs take none. All batches of a process hold at most 1,000 jobs, less up to 100 for
+      its other tasks. A batch starts early at that limit, at a tenth of a job's `max_run`, and when a worker would be idle
+      with `until_idle`.
+    - A job that is cancelled leaves the others alone. `current().lost` is true, and a coroutine is cancelled, once all are gone.
+    - Middleware runs once for each batch, and doesn't see the exceptions in the list. It and log records get the first job.
+    - The methods of `current()`, such as `step`, `emit` and `post`, raise `InvalidArgument`. So do the options `isolated` and
+      `at_most_once`, and a `max_failures` or `max_lost_claims` of 1.
+
     At most once:
     - Just before the middleware and the task, the worker tells the cluster that this claim is the job's last. That takes a
       request. If the worker dies right after it, the job is trashed without having run.
@@ -168,6 +187,9 @@ class Rules:
     reject_on: tuple[type[BaseException], ...] = ()
     convert: bool = False
     at_most_once: bool = False
+    #: 0 unless the task takes a batch.
+    batch: int = 0
+    batch_wait: float = 0
 
     @staticmethod
     def take(options: dict[str, Any], convert: bool = False) -> Rules:
@@ -184,6 +206,21 @@ class Rules:
         rejected = () if reject_on is None else classes(reject_on, "reject_on")
         convert = convert if converts is None else bool(converts)
         return Rules(timeout, bool(isolated), backoff, retried, rejected, convert, bool(at_most_once))
+
+    def with_batch(self, size: int | None, wait: Duration | None, options: Mapping[str, Any]) -> Rules:
+        """`options`: those of the task's jobs."""
+        if size is None:
+            if wait is not None:
+                raise InvalidArgument("batch_wait needs batch, the most jobs that the task gets at once")
+            return self
+        if not isinstance(size, int) or not 2 <= size <= _MAX_BATCH:
+            raise InvalidArgument(f"batch must be a whole number from 2 to {_MAX_BATCH}; got {size!r}")
+        if self.isolated or self.at_most_once:
+            raise InvalidArgument("a task with batch can't have isolated or at_most_once, which are for one job at a time")
+        for limit in ("max_failures", "max_lost_claims"):
+            if options.get(limit) == 1:
+                raise InvalidArgument(f"a task with batch can't have {limit}=1, since one bad job would trash its whole batch")
+        return replace(self, batch=size, batch_wait=(values.milliseconds(1 if wait is None else wait, "batch_wait") or 0) / 1000)
 
     def delay(self, failures: int, error: BaseException) -> float | None:
         """After an error that had this many failures before it. None leaves it to the board."""

@@ -6,7 +6,7 @@ run, and is missing from the event of a crash.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import TYPE_CHECKING, ClassVar
 
@@ -35,7 +35,7 @@ class RunScope:
     def inherit(cls) -> None:
         cls._inherited = Scope.get_isolation_scope().fork(), Scope.get_current_scope().fork()
 
-    def __init__(self, job: Job, elapsed: float) -> None:
+    def __init__(self, job: Job, elapsed: float, batch: Sequence[Job]) -> None:
         self._job, self._has_failed = job, False
         self._has_failed_step = False
         #: The ids of the exceptions that are being reported.
@@ -47,7 +47,7 @@ class RunScope:
         self._current.set_transaction_name(job.name, "task")
         for field in ("name", "board", "uuid"):
             scope.set_tag(f"jobboard.{field}", getattr(job, field))
-        details = {"details": job.details} if _may_send_details() else {}
+        details = {"batch": len(batch)} if batch else {"details": job.details} if _may_send_details() else {}
         scope.set_context("job", {"failures": job.failures, "max_failures": job.max_failures, **details})
         scope.add_event_processor(self._process)
 

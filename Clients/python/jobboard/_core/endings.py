@@ -75,6 +75,12 @@ class Ending:
             identity = {"board": claim.board, "uuid": claim.uuid, "fence": claim.fence, "action": self._action}
             self._item = values.encode_object({**identity, **self._fields}, encoded)
 
+    def _for(self, claim: Job) -> Ending:
+        """The same for another claim of the same owner. `copy` would take several times as long."""
+        vars(other := object.__new__(type(self))).update(vars(self), claim=claim)
+        other._encode(self._encoded)
+        return other
+
     def _is_refused_by(self, error: JobboardError) -> bool:
         """The result or a follow-up job is not acceptable, and the claim still stands."""
         if is_proxy_limit(error):

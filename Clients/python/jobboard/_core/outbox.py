@@ -13,7 +13,7 @@ _MAX_REFUSED = 64
 
 
 class Outbox:
-    """Endings on their way to the cluster. One batch is in flight at a time, and the next one gathers meanwhile.
+    """Endings on their way to the cluster. One report is in flight at a time, and the next one gathers meanwhile.
 
     It does no I/O, and its owner guards it with a lock. `passing`: the errors after which an ending is sent again.
     """
@@ -26,7 +26,7 @@ class Outbox:
         self.refused: dict[Ending, float] = {}
         #: Those that have left `refused` for another try.
         self._retried: set[Ending] = set()
-        #: Seconds to wait before the next batch. Some errors come at once, not after the timeout.
+        #: Seconds to wait before the next report. Some errors come at once, not after the timeout.
         self.pause = 0
 
     def __len__(self) -> int:
@@ -65,7 +65,7 @@ class Outbox:
         return isinstance(error, self.passing) and not ending._is_postponed_by(error)
 
     def settle(self, errors: Mapping[Ending, JobboardError]) -> set[Ending]:
-        """Takes the errors of the batch in flight. Returns the endings that it will send again."""
+        """Takes the errors of the report in flight. Returns the endings that it will send again."""
         again = [ending for ending, error in errors.items() if self.sends_again(ending, error)]
         if again:
             log.warning("can't %s yet (%d): %s", self._purpose, len(again), errors[again[0]])

@@ -208,7 +208,8 @@ class Post:
 
     name: str
     board: str
-    details: dict[str, Any]
+    #: The arguments by name, or the item of a task that takes a batch.
+    details: Any
     options: JobOptions
 
 

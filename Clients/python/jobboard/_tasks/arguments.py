@@ -49,6 +49,11 @@ def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: 
         raise Reject(problem) from error
 
 
+def item_of(job: Job, converter: _convert.Converter | None) -> Any:
+    """For a task that takes a batch."""
+    return job.details if converter is None else arguments(job, converter, [job.details], {})[0][0]
+
+
 def bind_details(
     job: Job, function: Callable[..., Any], converter: _convert.Converter | None, signature: inspect.Signature
 ) -> Callable[[], Any]:

@@ -15,7 +15,7 @@ Hooks = Sequence[Callable[[Post], object]]
 
 
 def make_job(
-    name: str, board: str, details: dict[str, Any], options: JobOptions, hooks: Hooks, converts: bool
+    name: str, board: str, details: Any, options: JobOptions, hooks: Hooks, converts: bool
 ) -> tuple[NewJob, JobOptions]:
     """Also returns the options as the hooks have left them. Only the hooks see `board`."""
     options = options.copy()

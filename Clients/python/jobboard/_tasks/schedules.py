@@ -57,4 +57,4 @@ def _exists(client: Client, name: str) -> bool:
 
 def current_trace() -> str | None:
     context = running.get()
-    return _integrations.traceparent() or (None if context is None else context.job.traceparent)
+    return _integrations.traceparent() or (None if context is None or len(context.jobs) > 1 else context.job.traceparent)

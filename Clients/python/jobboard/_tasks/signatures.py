@@ -10,6 +10,9 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
+#: How the jobs of a task that takes a batch are posted.
+ITEM = inspect.Signature([inspect.Parameter("item", inspect.Parameter.POSITIONAL_ONLY)])
+
 if sys.version_info >= (3, 14):
     from annotationlib import Format
 

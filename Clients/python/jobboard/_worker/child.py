@@ -10,11 +10,10 @@ from jobboard import _integrations
 from jobboard._client import Client, Session
 from jobboard._tasks.run_state import RunState
 from jobboard._worker import processes
-from jobboard._worker.actions import WorkerSettings
+from jobboard._worker.actions import Work, WorkerSettings
 from jobboard._worker.blame import Exit, State
 from jobboard._worker.isolation import Isolation
 from jobboard._worker.processes import REPLACEMENT, Command, Role
-from jobboard._worker.run import Run
 from jobboard._worker.shared_status import SharedStatus
 
 
@@ -23,11 +22,11 @@ class Supervision:
 
     def __init__(self, role: Role, command: Command, settings: WorkerSettings) -> None:
         self.settings = dataclasses.replace(settings, is_supervised=True, is_replacement=role.name == REPLACEMENT)
-        self.status, self.isolation = SharedStatus(role.channel, settings.concurrency), Isolation(command, settings)
+        self.status, self.isolation = SharedStatus(role.channel), Isolation(command, settings)
         os.close(role.channel)
         self._measured = 0.0
         RunState.tell_of_ending = self.status.note_ending
-        # Once glibc has freed a block of this size, it keeps twice that, instead of paging memory in for each batch of jobs.
+        # Once glibc has freed a block of this size, it keeps twice that, instead of paging memory in for each claim's jobs.
         bytes(1 << 20)
         self.status.advance(State.SERVING)
 
@@ -43,11 +42,10 @@ class Supervision:
         self._measured = time.monotonic()
         return processes.memory()
 
-    def leave(self, unended: list[Run]) -> None:
+    def leave(self, unended: list[Work]) -> None:
         if unended:
             # An isolated run may outlast this process.
-            here = (run for run in unended if not run.is_alone)
-            self.status.name_unended([run.job for run in here])
+            self.status.name_unended([job for work in unended if not work.run.is_alone for job in work.jobs])
             _integrations.flush()
         self.status.leave(Exit.FORCED if unended else Exit.CLEAN)
         self.isolation.close(self.status.pulse)

@@ -166,7 +166,7 @@ def work(
         share_own_stops(role.supervisor)
     if role is not None and role.name == processes.FIRST:
         # Whatever fails from here on is not for something that the supervisor holds.
-        SharedStatus(role.channel, 0).pulse()
+        SharedStatus(role.channel).pulse()
     logs.show_prints_at_once()
     app = load()
     if role is not None:

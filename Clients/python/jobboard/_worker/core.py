@@ -34,6 +34,9 @@ _TICK, _GATHERING, _LAST_REPORTS = 0.1, 0.002, 2
 class WorkerCore:
     """A job has a slot from the request that may claim it until its ending is sent."""
 
+    #: The claim in flight is only for the tasks that take no batch.
+    omits_batch_tasks = False
+
     def __init__(self, settings: WorkerSettings, now: float) -> None:
         self._settings, self._quota, size = settings, settings.quota, settings.concurrency
         # Jobs that are being reported and their replacements are in the session at the same time.
@@ -123,8 +126,9 @@ class WorkerCore:
         # What a coroutine does about being cancelled at the end is no outcome.
         elif not self.is_over:
             self._retract(work, work.verdict or ending)
-            began = began if began < now else now
-            self.prefetch.ran(began - work.claimed, now - began)
+            if work.batch is None:
+                began = began if began < now else now
+                self.prefetch.ran(began - work.claimed, now - began)
         return self._advance(now, may_claim=False)
 
     def lost(self, job: Job, now: float) -> list[Action]:
@@ -184,10 +188,7 @@ class WorkerCore:
             work.claimed = self._last_job = now
             if work.job.lost_claims:
                 self.quarantine.claimed(work.job, now)
-        self.waiting += works
-        if self._is_retired:
-            self._abandon(works)
-        self._start(now)
+        self._queue(works, now)
         if urgent := [work for work in works if work.is_urgent]:
             self.prefetch.rest(now)
             self._abandon(work for work in urgent if work in self.waiting and work.job is not self.quarantine.suspect)
@@ -197,6 +198,12 @@ class WorkerCore:
             self.next_tick = due
             self._actions.append(("tick",))
         return self._advance(now)
+
+    def _queue(self, works: list[Work], now: float) -> None:
+        self.waiting += works
+        if self._is_retired:
+            self._abandon(works)
+        self._start(now)
 
     def _advance(self, now: float, may_claim: bool = True) -> list[Action]:
         """Does whatever has become possible."""
@@ -240,12 +247,17 @@ class WorkerCore:
         if job.max_run and now >= self._due(work):
             self.prefetch.overshot(now)
             self.outbox.waiting.append(Abandon(job, unstarted=True))
-        elif self._current.setdefault((job.board, job.uuid), work) is not work:
-            # The run that has lost the earlier claim is still cleaning up.
-            self.outbox.waiting.append(Abandon(job, delay=1, unstarted=True))
-        else:
+        elif self._reserve(job, work):
             self.running[id(job)] = work
             self._actions.append(("start", work))
+
+    def _reserve(self, job: Job, work: Work) -> bool:
+        if (key := (job.board, job.uuid)) in self._current:
+            # The run that has lost the earlier claim is still cleaning up.
+            self.outbox.waiting.append(Abandon(job, delay=1, unstarted=True))
+            return False
+        self._current[key] = work
+        return True
 
     def _abandon(self, works: Iterable[Work]) -> None:
         for work in list(works):
@@ -258,8 +270,9 @@ class WorkerCore:
         self.outbox.waiting.append(ending)
 
     def _let_run_again(self, work: Work) -> None:
-        if self._current.get(key := (work.job.board, work.job.uuid)) is work:
-            del self._current[key]
+        for job in work.jobs:
+            if self._current.get(key := (job.board, job.uuid)) is work:
+                del self._current[key]
 
     def _give_up(self, work: Work) -> None:
         job = work.job
@@ -284,15 +297,16 @@ class WorkerCore:
             self._is_retired = self.is_stopping = True
             self._actions.append(("retire", is_stuck))
 
-    def _room(self, extra: int) -> int:
+    def _room(self, now: float, *, is_replacing: bool) -> int:
         if self.is_stopping or self.quarantine.turn is not Turn.SHARED:
             return 0
+        extra = self.prefetch.extra(now, is_replacing=is_replacing)
         taken = len(self.running) + len(self.waiting) + self.outbox.slots(self._settings.concurrency)
         return int(max(min(self._settings.concurrency + extra - taken, self._quota) - self._claiming - self._replacing, 0))
 
     def _send(self, now: float) -> None:
         endings = self.outbox.take()
-        self._replacing = min(self._room(self.prefetch.extra(now, is_replacing=True)), self._max_replacements)
+        self._replacing = min(self._room(now, is_replacing=True), self._max_replacements)
         self._report_sent, self._is_gathering, self._is_idle = now, False, False
         self.names.in_report = self.names.is_on(now)
         self._actions.append(("report", endings, self._replacing))
@@ -304,7 +318,7 @@ class WorkerCore:
                 self._claim(1, 0, False, now)
             elif self._claim_wait:
                 self.quarantine.end()
-        elif not self._claiming and (count := self._room(self.prefetch.extra(now, is_replacing=False))):
+        elif not self._claiming and (count := self._room(now, is_replacing=False)):
             wait = self._settings.until_idle
             if wait is not None and not self._is_empty:
                 # The idle time can only start with the next claim, so a wait beside running jobs grows with their age.

@@ -20,6 +20,8 @@ from jobboard.models import Claim, Job
 _COUNT = "$crashes"
 #: The cluster's default for `max_lost_claims`, which also limits crashes.
 DEFAULT_MAX_LOST_CLAIMS = 16
+#: The lost claims that make a job a suspect. One is more often a failed machine or network.
+SUSPICIOUS = 2
 
 
 class Crashed(Abandon):
@@ -51,8 +53,8 @@ def unmark(job: Job) -> bool:
         if job.checkpoint == {STEPS: {}, _COUNT: count}:
             job.__dict__["checkpoint"] = None
         return True
-    # A crash that takes the supervisor along leaves only lost claims. One alone is more often a failed machine or network.
-    return job.lost_claims >= 2
+    # A crash that takes the supervisor along leaves only lost claims.
+    return job.lost_claims >= SUSPICIOUS
 
 
 def marked(client: Client, ending: Crashed) -> Ending:

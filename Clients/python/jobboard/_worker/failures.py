@@ -73,7 +73,9 @@ def ending_for(context: Context, error: BaseException) -> Ending:
         log.warning("%s %s was cancelled, since its claim has ended", job.name, job.uuid)
         return Abandon(job)
     workflows.report_unhandled(context, error)
-    if isinstance(error, Reject):
+    # Any job of the batch may be the cause.
+    may_reject = len(context.jobs) == 1
+    if isinstance(error, Reject) and may_reject:
         reason = summary(error).partition(": ")[2].strip()
         if error.__cause__ is not None:
             _integrations.record_failure(job, error)
@@ -83,7 +85,7 @@ def ending_for(context: Context, error: BaseException) -> Ending:
     cause, frames = cause_of(raised)
     # An outage is not the task's fault, and the claim may have survived it.
     is_cut_off = isinstance(raised, (ClaimLost, *TRANSIENT)) and state.is_lost
-    is_rejected = retry is None and not is_cut_off and state.rules.rejects(raised)
+    is_rejected = may_reject and retry is None and not is_cut_off and state.rules.rejects(raised)
     _integrations.record_failure(job, cause)
     if isinstance(error, Failure):
         text = str(error)

@@ -21,6 +21,7 @@ from jobboard._core.endings import Abandon, Ending
 from jobboard._tasks.deadlines import Deadline
 from jobboard._worker import once, processes, stacks, workflows
 from jobboard._worker.actions import WorkerSettings
+from jobboard._worker.batch_run import new_run
 from jobboard._worker.channel import Channel
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.isolated_context import HAS_ENDED_JOB, HAS_PROGRESSED, IsolatedContext, StepBorder
@@ -288,7 +289,7 @@ def serve(app: App, role: Role) -> None:
                     return
             except OSError:
                 return
-            run = Run(app, IsolatedContext(job, app._connection(), channel))
+            run = new_run(app, IsolatedContext(job, app._connection(), channel))
             ending = run.call(loop)
             if run.interrupt is not None:
                 ending = Abandon(job, failure="KeyboardInterrupt", delay=run.delay(run.interrupt))

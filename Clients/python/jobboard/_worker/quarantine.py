@@ -8,13 +8,11 @@ from __future__ import annotations
 
 import math
 
-from jobboard._worker.crashes import DEFAULT_MAX_LOST_CLAIMS, max_lost_claims
+from jobboard._worker.crashes import DEFAULT_MAX_LOST_CLAIMS, SUSPICIOUS, max_lost_claims
 from jobboard._worker.logs import log
 from jobboard._worker.turns import Turn
 from jobboard.models import Job
 
-#: One lost claim is more often a failed machine or network.
-_SUSPICIOUS = 2
 #: Seconds that a worker keeps other jobs waiting for all suspects together, and again during the run of the last one.
 _BRIEF_LIMIT = 12
 #: The same for each suspect, once one is near the trash. Each lost claim after the second doubles it.
@@ -24,7 +22,7 @@ _REST = 60
 
 
 def _is_near_trash(job: Job) -> bool:
-    return job.lost_claims >= _SUSPICIOUS and 2 * job.lost_claims >= (max_lost_claims(job) or DEFAULT_MAX_LOST_CLAIMS)
+    return job.lost_claims >= SUSPICIOUS and 2 * job.lost_claims >= (max_lost_claims(job) or DEFAULT_MAX_LOST_CLAIMS)
 
 
 class Quarantine:
@@ -65,7 +63,7 @@ class Quarantine:
             self._is_strict, self._last_used = True, now
 
     def is_needed_by(self, job: Job) -> bool:
-        if job.lost_claims < _SUSPICIOUS or job.uuid == self._excused:
+        if job.lost_claims < SUSPICIOUS or job.uuid == self._excused:
             return False
         return self._is_strict or self._time_used < _BRIEF_LIMIT
 
@@ -78,7 +76,7 @@ class Quarantine:
     def begin(self, job: Job, now: float, *, is_starting: bool = False) -> None:
         """The job waits for its turn, or starts in it."""
         if self._is_strict:
-            limit = _FIRST_LIMIT * 2 ** min(job.lost_claims - _SUSPICIOUS, 20)
+            limit = _FIRST_LIMIT * 2 ** min(job.lost_claims - SUSPICIOUS, 20)
         else:
             limit = _BRIEF_LIMIT - (0 if is_starting else self._time_used)
         self.suspect, self._until = job, now + limit

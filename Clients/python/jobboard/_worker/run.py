@@ -9,7 +9,7 @@ import logging
 import math
 import threading
 import time
-from collections.abc import Awaitable, Callable, Iterable, Iterator
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from contextlib import AsyncExitStack, ExitStack, suppress
 from types import CoroutineType, FunctionType
 from typing import TYPE_CHECKING, Any
@@ -29,6 +29,7 @@ from jobboard._worker.logs import log
 from jobboard._workflows import left_steps
 from jobboard._workflows.context import Context
 from jobboard.errors import Duplicate, InvalidArgument, NotFound, TooLarge
+from jobboard.models import Job
 
 if TYPE_CHECKING:
     import asyncio
@@ -48,6 +49,8 @@ class Run:
     interrupt: BaseException | None = None
     #: Set while a coroutine runs.
     task: asyncio.Task[Any] | None = None
+    #: The jobs that were gathered for it.
+    batch: Sequence[Job] = ()
     _is_cancelled = False
     _error: Exception | None = None
     _handler: Callable[[], Any] | None = None
@@ -102,7 +105,7 @@ class Run:
         running.set(self.context)
         self.state.begin()
         self._thread, self.began, self.state.thread = stacks.this_thread(), time.monotonic(), threading.current_thread()
-        with _integrations.observing(self.job):
+        with _integrations.observing(self.job, self.batch):
             try:
                 if not self._app._middleware_for(self.job):
                     return self._succeeded(self._looked(self._handled(handler, loop)))
@@ -164,7 +167,7 @@ class Run:
         running.set(self.context)
         self.state.begin()
         self.began = time.monotonic()
-        with _integrations.observing(self.job):
+        with _integrations.observing(self.job, self.batch):
             try:
                 ending = await self._cancellably(self._acall(self._handler))
                 if (output := self.state.output) is not None:

@@ -46,7 +46,8 @@ class Runners:
         run: Run = work.run
         if self._supervision is not None:
             deadline = time.monotonic() + work.timeout + (_START if run.is_alone else 0)
-            self._supervision.status.enter(id(run), run.job.fence or 0, deadline, not run.is_alone)
+            for job in work.jobs:
+                self._supervision.status.enter(id(job), job.fence or 0, deadline, not run.is_alone)
         elif run.is_alone:
             run.is_alone = False
             if run.rules.isolated:
@@ -107,7 +108,7 @@ class Runners:
             with self._lock:
                 run.is_alone = False
                 self._supervision.status.enter(
-                    id(run), run.job.fence or 0, time.monotonic() + (run.rules.timeout or math.inf), True
+                    id(run.job), run.job.fence or 0, time.monotonic() + (run.rules.timeout or math.inf), True
                 )
             return run.call(self._event_loop)
         finally:
@@ -120,14 +121,16 @@ class Runners:
 
     def _finish(self, work: Work, ending: Ending) -> None:
         if self._supervision is not None:
-            self._supervision.status.remove(id(work.run))
+            for job in work.jobs:
+                self._supervision.status.remove(id(job))
         if work.told_to_end != math.inf and self.loop is not None:
-            self.loop.warn_of_programs(work.job)
+            self.loop.warn_of_programs(work.run.job)
         self._done(work, ending)
 
     def forget(self, work: Work) -> None:
         if self._supervision is not None:
-            self._supervision.status.remove(id(work.run))
+            for job in work.jobs:
+                self._supervision.status.remove(id(job))
             self._has_stuck_run = True
 
     def activity(self, work: Work) -> Activity:
@@ -142,7 +145,7 @@ class Runners:
         run: Run = work.run
         work.timeout = run.time_limit
         if self._supervision is not None:
-            self._supervision.status.enter(id(run), run.job.fence or 0, run.began + work.timeout, not run.is_alone)
+            self._supervision.status.enter(id(run.job), run.job.fence or 0, run.began + work.timeout, not run.is_alone)
 
     def blocked_for(self) -> float:
         if self.loop is None:

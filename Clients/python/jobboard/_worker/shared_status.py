@@ -38,12 +38,13 @@ class Access:
 class SharedStatus:
     """Each number has one writer, and is written in one piece. Times are by the monotonic clock, which processes share."""
 
-    def __init__(self, file: int, runs: int) -> None:
+    def __init__(self, file: int) -> None:
         os.ftruncate(file, _BYTES)
         self._memory = mmap.mmap(file, _BYTES)
         self._numbers = memoryview(self._memory)[: 8 * _NUMBERS].cast("d")
         #: Each has a run's fence, negated if it is isolated; its deadline; and the fence again if the task has ended the claim.
-        self._offsets = range(_FIRST_RUN, _FIRST_RUN + 3 * min(runs, MAX_CLAIMS), 3)
+        self._offsets = range(_FIRST_RUN, _NUMBERS, 3)
+        #: Each job of a batch counts as a run, since any of them may cause a crash.
         self._free = list(self._offsets)
         self._taken: dict[int, int] = {}
         self._ledger: Ledger | None = None

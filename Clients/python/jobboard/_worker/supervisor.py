@@ -38,7 +38,7 @@ class SupervisedProcess:
     def __init__(self, command: Command, settings: WorkerSettings, is_replacement: bool) -> None:
         file = processes.anonymous_file()
         try:
-            self._status = SharedStatus(file, settings.concurrency)
+            self._status = SharedStatus(file)
             self.process = Process(command, REPLACEMENT if is_replacement else FIRST, file)
         finally:
             os.close(file)

@@ -12,7 +12,7 @@ from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
 
 #: Seconds from which a run counts as long, and the interval at which its claim is then checked to notice a cancel.
-_LONG_RUN, _CHECK_INTERVAL = 0.25, 0.7
+LONG_RUN, _CHECK_INTERVAL = 0.25, 0.7
 #: Seconds that a thread and a coroutine get at least to return once they are told to.
 _THREAD_CLEANUP, _COROUTINE_CLEANUP = 1.0, 5.0
 #: Seconds from which the process or its event loop counts as blocked, and slots that all wait for jobs as a deadlock.
@@ -50,7 +50,7 @@ class Watch:
             if self._is_supervised and (lost := max(stalled, kept_waiting)) > _BLOCKED:
                 work.is_delayed |= min(lost, now - activity.began) > work.timeout / 10
             if activity.is_isolated:
-                has_long_run |= now - work.claimed > _LONG_RUN and now < work.told_to_end
+                has_long_run |= now - work.claimed > LONG_RUN and now < work.told_to_end
             elif now >= work.told_to_end:
                 if activity.delays_hook and stays_alive and now < _end_of_wind_up(work):
                     continue
@@ -74,11 +74,15 @@ class Watch:
             elif is_jammed and (work.is_async or activity.is_in_coroutine):
                 yield end(work, Abandon(work.job), now)
             else:
-                has_long_run |= now - activity.began > _LONG_RUN
-        if has_long_run and now >= self._next_check:
+                has_long_run |= now - activity.began > LONG_RUN
+        if has_long_run:
+            yield from self.check_claims(now)
+        self._look_for_deadlock(runs, activities, now)
+
+    def check_claims(self, now: float) -> Iterator[Action]:
+        if now >= self._next_check:
             self._next_check = now + _CHECK_INTERVAL
             yield ("check_claims",)
-        self._look_for_deadlock(runs, activities, now)
 
     def _end_of_cleanup(self, work: Work, activity: Activity, blocked: float) -> float:
         least = _earliest_end(work, activity, blocked)

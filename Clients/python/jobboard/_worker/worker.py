@@ -22,9 +22,12 @@ from jobboard._core.values import Duration
 from jobboard._core.workflows import STEPS_VERSION
 from jobboard._worker import crashes, logs, outcomes, workflows
 from jobboard._worker.actions import Action, Work, WorkerSettings
+from jobboard._worker.batch_run import gathered_run, new_run
+from jobboard._worker.batching_core import BatchingCore
 from jobboard._worker.blame import State
 from jobboard._worker.check import Misfit, Source, find_misfits
 from jobboard._worker.core import MAX_CLAIMS, WorkerCore
+from jobboard._worker.gathering import kind_of
 from jobboard._worker.limits import Limits
 from jobboard._worker.names import listed
 from jobboard._worker.prefetch import UNSET, Unset
@@ -60,7 +63,7 @@ class Worker:
     `app`: the app whose tasks it runs.
     `boards`: names, or names with weights. Default: the boards of the app and its tasks.
     `in_order`: take jobs from a board only while the earlier ones of `boards` have none ready. It doesn't prefetch.
-    `concurrency`: handlers at a time, threads and coroutines together.
+    `concurrency`: handlers at a time, threads and coroutines together. A batch counts as one.
     `prefetch`: jobs that are claimed beyond the free slots. Default: some while tasks are very short.
     `who`: the owner of its claims. Default: the token's prefix, host name and process id.
     `ttl`: how long a dead worker keeps its jobs.
@@ -149,11 +152,14 @@ class WorkerLoop:
         claiming._cluster.promise(STEPS_VERSION)
         self._session = claiming.session(worker._who, ttl=settings.ttl, on_lost=self._lost)
         self._wind_ups = workflows.WindUps(self._client)
-        self._core, self._lock = WorkerCore(settings, time.monotonic()), threading.Lock()
+        self._batch_rules = {name: task._rules for name, task in worker._app.tasks.items() if task._rules.batch}
+        self._lock, now = threading.Lock(), time.monotonic()
+        self._core = BatchingCore(settings, bool(self._plain_names()), now) if self._batch_rules else WorkerCore(settings, now)
         self._is_due = threading.Condition(self._lock)
         self._runners = Runners(self._lock, self._finished, supervision)
         self._limits = Limits(self._client, only_rates=settings.prefetch is not None)
-        self._claims, self._reports, self._checks = (RequestThread(self._lock, self._fail) for _ in range(3))
+        self._threads = [RequestThread(self._lock, self._fail) for _ in range(4 if self._batch_rules else 3)]
+        self._claims, self._reports, self._checks, *self._fills = self._threads
         self._measure = supervision.measure if supervision is not None and settings.memory != math.inf else None
         self._is_registered = False
 
@@ -167,10 +173,10 @@ class WorkerLoop:
         finally:
             with self._lock:
                 core.is_over = True
-                for thread in (self._claims, self._reports, self._checks):
+                for thread in self._threads:
                     thread.put(None)
                 # A handler that returns from now on may leave threads and programs behind.
-                unended = [work.run for work in (*core.stuck, *core.running.values())]
+                unended = [*core.stuck, *core.running.values()]
                 for work in core.running.values():
                     work.run.state.is_over = True
             self._runners.close()
@@ -200,6 +206,9 @@ class WorkerLoop:
     def _perform(self, action: Action) -> None:
         match action:
             case "start", work:
+                if work.batch is not None:
+                    run = work.run = gathered_run(self._worker._app, work.batch, self._client, self._session)
+                    work.timeout, work.is_async = run.rules.timeout or math.inf, run.is_async
                 self._runners.start(work)
             case "gather", seconds:
                 self._reports.put(lambda: self._tell(self._core.gathered), seconds)
@@ -207,6 +216,8 @@ class WorkerLoop:
                 self._reports.put(lambda: self._report(endings, count))
             case "claim", count, wait, failures:
                 self._claims.put(lambda: self._claim(count, wait), calls.backoff(failures) if failures else 0)
+            case "fill", name, count:
+                self._fills[0].put(lambda: self._fill(name, count))
             case ("check_claims",):
                 self._checks.put(self._session._check_claims)
             case ("tick",):
@@ -234,8 +245,11 @@ class WorkerLoop:
 
     def _lost(self, job: Job) -> None:
         with self._lock:
-            if (work := self._core.running.get(id(job))) is not None and not work.run.state.has_ended_job:
+            if (work := self._core.running.get(id(job))) is None or not (work.batch or work.run.state.has_ended_job):
                 self._step(self._core.lost, job)
+            for each in list(self._core.running.values()) if self._batch_rules else ():
+                if each.batch is not None and each.run.state.is_lost:
+                    self._step(self._core.lost, each.job)
 
     def _finished(self, work: Work, ending: Ending) -> None:
         run: Run = work.run
@@ -244,8 +258,11 @@ class WorkerLoop:
                 logs.log.warning("%s has raised KeyboardInterrupt, which replaces only its process", run.job.name)
             self._step(self._core.fail, run.interrupt)
         # No report follows for these.
-        if (self._core.is_over or work in self._core.stuck) and self._wind_ups.add(run.job, ending) and not self._core.is_over:
-            self._wind_ups.send_later()
+        if self._core.is_over or work in self._core.stuck:
+            for job, each in zip(work.jobs, [ending] if work.batch is None else work.batch.endings(ending), strict=True):
+                self._wind_ups.add(job, each)
+            if not self._core.is_over:
+                self._wind_ups.send_later()
         if self._measure is not None and (memory := self._measure()):
             self._step(self._core.measured, memory)
         # An isolated run takes its slot while its process starts.
@@ -253,17 +270,20 @@ class WorkerLoop:
 
     def _works(self, jobs: list[Job]) -> list[Work]:
         may_wait = self._core.prefetch.is_possible or len(jobs) + len(self._core.running) > self._worker._settings.concurrency
-        runs = [Run(self._worker._app, Context(job, self._client, self._session)) for job in jobs]
-        for run in runs if self._worker._skipped else ():
-            run.state.skipped = self._worker._skipped
         works = []
-        for run in runs:
-            if run.job.steps:
+        for job in jobs:
+            is_unsupported = (job.steps_version or 0) < STEPS_VERSION
+            if job.name in self._batch_rules and (kind := kind_of(job, self._batch_rules[job.name])) is not None:
+                works.append(Work(job, None, math.inf, False, False, False, is_unsupported, kind))
+                continue
+            run = new_run(self._worker._app, Context(job, self._client, self._session))
+            if self._worker._skipped:
+                run.state.skipped = self._worker._skipped
+            if job.steps:
                 run.state.has_free_slot = self._has_free_slot
             run.state.is_stopping = self._is_stopping
-            is_unknown, is_urgent = run.is_unknown and self._names() is not None, may_wait and self._limits.apply_to(run.job)
-            is_unsupported = (run.job.steps_version or 0) < STEPS_VERSION
-            works.append(Work(run.job, run, run.rules.timeout or math.inf, run.is_async, is_urgent, is_unknown, is_unsupported))
+            is_unknown, is_urgent = run.is_unknown and self._names() is not None, may_wait and self._limits.apply_to(job)
+            works.append(Work(job, run, run.rules.timeout or math.inf, run.is_async, is_urgent, is_unknown, is_unsupported))
         return works
 
     def _is_stopping(self) -> bool:
@@ -278,16 +298,30 @@ class WorkerLoop:
         is_listed = getattr(app.handler, "__func__", None) is App.handler and not self._worker._delays_unknown
         return listed(app.tasks) if is_listed else None
 
+    def _plain_names(self) -> list[str] | None:
+        return listed([name for name in self._worker._app.tasks if name not in self._batch_rules])
+
     def _claim(self, count: int, wait: float) -> None:
         try:
             if not self._is_registered:
                 self._register()
             names = self._names() if self._core.names.in_claim else None
+            names = self._plain_names() if self._core.omits_batch_tasks else names
             jobs = self._session.claim_next(count, wait=wait, names=names, **self._worker._wanted)
         except JobboardError as error:
             self._tell(self._core.claim_failed, error, self._is_registered)
         else:
             self._tell(self._core.claimed, self._works(jobs))
+
+    def _fill(self, name: str, count: int) -> None:
+        assert isinstance(self._core, BatchingCore)
+        try:
+            jobs = self._session.claim_next(count, name=name, **self._worker._wanted)
+        except JobboardError as error:
+            # The next ordinary claim meets the same problem, and handles it.
+            logs.log.debug("can't fill a batch of %s: %s", name, error)
+            jobs = []
+        self._tell(self._core.filled, self._works(jobs))
 
     def _register(self) -> None:
         who = self._client._transport.run(calls.worker_name(self._client._cluster, self._worker._who))
@@ -307,7 +341,7 @@ class WorkerLoop:
         for ending in endings:
             if (ending._lost_signals or ending._signal_warning) and ending not in finished.errors:
                 workflows.warn_of_signals(ending)
-        self._wind_ups.add_refused(endings, finished.errors, [work.job for work in self._core.stuck.copy()])
+        self._wind_ups.add_refused(endings, finished.errors, [job for work in self._core.stuck.copy() for job in work.jobs])
         self._wind_ups.send()
         instead: list[Ending] = []
         room = self._core.outbox.room_for_refused

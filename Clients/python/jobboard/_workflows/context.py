@@ -50,7 +50,7 @@ class _AstepOptions(StepOptions, total=False):
 class Context:
     """What `current()` returns in a task. Each run starts with fresh context variables.
 
-    `job`: the job as it was claimed.
+    `job`: the job as it was claimed; in a batch, the first.
     `follow_ups`: the jobs that `post` has collected.
 
     A failure trashes the job if `job.failures + 1 >= job.max_failures`. The default limit counts from the last new step. Where
@@ -81,6 +81,11 @@ class Context:
 
     def _new_journal(self) -> Journal:
         return Journal(self._state)
+
+    @property
+    def jobs(self) -> tuple[Job, ...]:
+        """In a task that takes a batch, the job of each item, in their order. Otherwise only `job`."""
+        return (self.job,)
 
     @property
     def lost(self) -> bool:

@@ -60,7 +60,7 @@ class LogHandler(logging.Handler):
     A line has the record's level, message, logger and exception, and its `extra` as `fields`. Anyone who may read the job can
     read it, with `JobHandle.logs` or `jobboard logs`. A line is cut to 64 KiB, and a field that isn't JSON becomes text.
 
-    It ignores this package's own records, those of a run that is replaying, and those from where `current()` doesn't work.
+    It ignores this package's own records, those of a batch or a replaying run, and those from where `current()` doesn't work.
     """
 
     def emit(self, record: logging.LogRecord) -> None:

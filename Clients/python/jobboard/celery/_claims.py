@@ -1,4 +1,4 @@
-"""A connection's claims: the sessions that own them, and the thread that ends them in batches."""
+"""A connection's claims: the sessions that own them, and the thread that ends them in bulk."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from jobboard.models import Job
 
 MAX_PER_CLAIM = 100
 _MAX_PER_SESSION = 1000
-#: Seconds between two batches, which lets acknowledgements gather.
+#: Seconds between two reports, which lets acknowledgements gather.
 _PACE = 0.005
 #: Seconds until unused sessions are closed. Not all programs close their connections.
 _IDLE = 10
