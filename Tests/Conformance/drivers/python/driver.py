@@ -119,6 +119,26 @@ async def limited():
     await hang()
 
 
+@app.task(batch=20, batch_wait=0.3)
+async def bulk(items):
+    uuids = [job.uuid for job in jobboard.current().jobs]
+    say(event="batch", uuids=uuids)
+    try:
+        await asyncio.sleep(max(item.get("ms", 0) for item in items) / 1000)
+    except asyncio.CancelledError:
+        say(event="stopped", uuid=uuids[0])
+        raise
+    hows = [item.get("how") for item in items]
+    for how, error in (("throw", RuntimeError), ("throw_reject", jobboard.Reject)):
+        if how in hows:
+            raise error("boom")
+    errors = {"error": RuntimeError("boom"), "reject": jobboard.Reject("boom")}
+    return [errors.get(item.get("how"), item.get("value")) for item in items]
+
+
+app.task(name="bulk_slow", batch=20, batch_wait=60)(bulk.function)
+
+
 @app.task
 def pause(ms):
     time.sleep(ms / 1000)
