@@ -133,6 +133,12 @@ def test_tasks_without_a_rate_are_prefetched(shop):
         worker.wait_for_log(f"[{shop.send('mark', jobboard_group=group)}] received")
 
 
+def test_a_shared_rate_holds_besides_a_group_s_own_policy(shop):
+    shop.board.set_group("mail:7", running=5)
+    shop.board.set_group("mail:*", rates=Rate(1, per=1), together=True)
+    assert Rates(shop.board).apply_to(SimpleNamespace(board=f"{shop.prefix}celery", group="mail:7"))
+
+
 def test_a_group_follows_its_closest_policy(shop):
     shop.board.set_group("api:free:*", running=5)
     shop.board.set_group("api:free:7", rates=Rate(1, per=1))

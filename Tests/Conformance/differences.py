@@ -13,14 +13,17 @@ UNSEEN = {
     "Schedule.warning": "only the answer to setting a schedule has it",
 }
 
+_BY_ALL = {"NewJob.group_inherited": "it is only for copying jobs"}
+
 #: Fields of /openapi.json that a library doesn't map.
 OMITTED = {
     "python": {
+        **_BY_ALL,
         "Job.after_unknown_group": "the post logs a warning instead",
     },
-    "swift": {},
-    "typescript": {},
-    "go": {},
+    "swift": _BY_ALL,
+    "typescript": _BY_ALL,
+    "go": _BY_ALL,
 }
 
 #: Behaviour that isn't shared. The tests expect the difference.

@@ -25,10 +25,12 @@ def add_ordinary_jobs(board):
     board.post({"name": "after nothing", "after_group": "unknown"})
     board.act(board.post({"name": "complete"}), "consume", result=[7], post=[{"name": "follow-up"}])
     board.act(board.post({"name": "trashed", "on_trash": HOOK}), "trash")
+    for _ in range(2):
+        board.post({"name": "version", "key": "versioned", "on_conflict": "supersede"})
 
 
 def add_workflow(board):
-    uuid, child = board.post({"name": "workflow"}), new_uuid()
+    uuid, child = board.post({"name": "workflow", "group": "inherited"}), new_uuid()
     steps = [
         {"name": "value", "value": {"id": 7}},
         {"name": "error", "kind": "error", "value": {"type": "Declined", "message": "no"}},

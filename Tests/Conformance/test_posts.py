@@ -79,6 +79,15 @@ def check_on_conflict(client):
     extended = stored(client, key=key, details=1, delay_ms=2 * HOUR_MS, on_conflict="extend_delay")
     assert extended["uuid"] == first["uuid"] and ms_between(first["not_before"], extended["not_before"]) >= HOUR_MS
     assert stored(client, key=key, details=3, on_conflict="replace")["details"] == 3
+    assert stored(client, key=key, on_conflict="supersede")["uuid"] != first["uuid"]
+    assert client.board.get(first["uuid"])["superseded"]
+
+
+def check_inherit(client):
+    for options, tags in (({}, ["eu"]), ({"inherit": False}, [])):
+        uuid = client.post({"name": "idle", "tags": ["eu"], "on_trash": {"name": "idle", **options}})
+        client.board.act(uuid, "trash")
+        assert agrees({"tags": tags}, client.board.get(client.board.get(uuid)["on_trash_job"]))
 
 
 def check_max_delay(client):
@@ -100,6 +109,8 @@ OPTIONS = {field: comes_back(field, value) for field, value in PLAIN.items()} | 
     "delay_ms": sets_time("delay_ms", "not_before"),
     "expires_after_ms": sets_time("expires_after_ms", "expires_on"),
     "key_for_ms": sets_time("key_for_ms", "key_until", given=a_key),
+    "group_inherited": comes_back("group_inherited", True, given=lambda _: {"group": "copied"}),
+    "inherit": check_inherit,
     "max_failures_is_default": check_default_mark,
     "uuid": check_uuid,
     "key": check_key,

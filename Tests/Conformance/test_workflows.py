@@ -80,6 +80,17 @@ def test_a_failed_child_trashes_its_caller_unless_that_is_caught(worker):
     assert [step["state"] for step in board.steps(uncaught).values()] == ["failed", "done"]
 
 
+def test_a_child_inherits_what_it_does_not_choose(worker):
+    choices = {}, {"priority": "NORMAL", "group": "own"}, {"inherit": False}
+    calls = do("call_all", "child", jobs=[job("echo", options, value=1) for options in choices])
+    board, uuid = worker.board, worker.post(flow(calls, priority="HIGH", group="tenant:7", tags=["eu"]))
+    board.complete(uuid)
+    children = [board.get(board.steps(uuid)[f"child[{index}]"]["child"]["uuid"]) for index in range(3)]
+    assert agrees({"priority": "HIGH", "group": "tenant:7", "tags": ["eu"]}, children[0])
+    assert agrees({"priority": "NORMAL", "group": "own", "tags": ["eu"]}, children[1])
+    assert agrees({"priority": "NORMAL", "group": None, "tags": []}, children[2])
+
+
 def test_a_restored_caller_calls_its_failed_child_again(worker):
     board, uuid = worker.board, worker.post(flow(do("step", "once", value=1), do("call", "child", job=REJECTED)))
     board.trashed(uuid)

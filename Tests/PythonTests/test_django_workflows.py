@@ -90,6 +90,21 @@ def test_a_task_races_continues_and_outlives_its_default_limit(check):
     """)
 
 
+def test_a_child_with_django_s_default_priority_gets_its_caller_s(check):
+    check("""
+        @task
+        def child():
+            return jobboard.current().job.priority
+
+        @task(priority=10)
+        def caller():
+            return jobboard.current().call_all("child", [child.job(), child.using(priority=-1).job()])
+
+        run(result := caller.enqueue())
+        assert result.return_value == ["HIGH", "LOW"]
+    """)
+
+
 def test_a_caught_error_leads_every_run_the_same_way(check):
     check("""
         effects = []

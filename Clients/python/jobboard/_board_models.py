@@ -73,7 +73,7 @@ class Rate(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class GroupPolicy(Model):
-    """Holds for each group that matches `pattern`, separately."""
+    """Holds for each group that matches `pattern` separately; with `together`, it is a shared limit for their sum."""
 
     pattern: str
     running: int | None
@@ -81,11 +81,12 @@ class GroupPolicy(Model):
     weight: int | None
     order: str | None
     max_jobs: int | None
+    together: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
 class Group(Model):
-    """`limited_by` says why it can't start a job: group_limit, group_rate or group_order."""
+    """`limited_by` is why it must wait: group_limit, group_rate, group_order, group_paused, shared_limit or shared_rate."""
 
     group: str
     unclaimed: int
@@ -95,6 +96,9 @@ class Group(Model):
     limited_by: str | None
     limited_until: datetime | None = field(metadata=_TIME)
     policy: GroupPolicy | None = field(metadata=_read(GroupPolicy.from_json))
+    #: How many of its jobs have succeeded. None before format 7.
+    complete: int | None = None
+    pause_reason: str | None = None
 
 
 @dataclass(frozen=True, kw_only=True)

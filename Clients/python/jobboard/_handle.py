@@ -123,8 +123,8 @@ class JobHandle(Handle, Generic[_R]):
                 log.warning("the result of %s %s may be outdated, since a later part of the archive is lost", job.name, job.uuid)
             self._has_result, kind = True, self._app._result_type(job)
             return cast(_R, job.result if kind is None else kind.load(job.result))
-        if job.state == "TRASHED" and job.last_failure == "cancelled":
-            raise JobCancelled(f"{job.name} {job.uuid} was cancelled", details={"failure": job.last_failure})
+        if job.state == "TRASHED" and job.last_failure in failure_texts.CANCELS:
+            raise JobCancelled(f"{job.name} {job.uuid} was {job.last_failure}", details={"failure": job.last_failure})
         failure = f": {visible(failure_texts.cause(job.last_failure))}" if job.last_failure else ""
         if job.state == "TRASHED":
             raise JobFailed(f"{job.name} {job.uuid} is in the trash{failure}", details={"failure": job.last_failure})

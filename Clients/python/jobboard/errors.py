@@ -148,7 +148,7 @@ class JobFailed(JobboardError):
 
 
 class JobCancelled(JobFailed):
-    """The job whose result was awaited was cancelled."""
+    """The job whose result was awaited was cancelled or superseded."""
 
 
 class RequestRefused(JobboardError):

@@ -203,6 +203,10 @@ class Job(Model):
     held: Hold | None = field(default=None, metadata=_read(Hold.from_json))
     #: From `restore` and `purge`: what that means for the job's workflow.
     warnings: tuple[str, ...] = field(default=(), metadata=_read(tuple))
+    #: Its group is its caller's, so it doesn't count for the group's order, `max_jobs` or fan-in.
+    group_inherited: bool = False
+    #: A newer job has taken its key, so it never runs again.
+    superseded: bool = False
 
     def __repr__(self) -> str:
         # Details may hold secrets, and reprs end up in logs.
@@ -252,6 +256,8 @@ class Event(Model):
     cursor: str
     #: The steps that were recorded, waited for or settled.
     step: str | None = None
+    group: str | None = None
+    tags: tuple[str, ...] = field(default=(), metadata=_read(tuple))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -286,7 +292,7 @@ class WaitReason(Model):
     waits_for: tuple[str, ...] = field(default=(), metadata=_read(tuple))
     #: When the job was suspended.
     since: datetime | None = field(default=None, metadata=_TIME)
-    #: Of a descendant that is failing.
+    #: Of a descendant that is failing. For group_paused, `name` is the group.
     board: str | None = None
     name: str | None = None
 

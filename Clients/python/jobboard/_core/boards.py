@@ -215,6 +215,6 @@ def watch(cluster: Cluster, start: int | str | None = None, **query: Unpack[Even
     """The board's events in order, each once, without end.
 
     `start` is the first position wanted, 0 for the oldest, or the cursor of the last event seen. By default, the events
-    begin when the iteration does.
+    begin when the iteration does. `filter` is like "group=tenant:7" or "tag=eu".
     """
     yield from jobs.follow(_event_reader(cluster, math.inf, query), "events", Event, start)

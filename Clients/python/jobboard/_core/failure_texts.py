@@ -7,6 +7,8 @@ import traceback
 from contextlib import suppress
 from types import TracebackType
 
+#: The texts with which the cluster trashes a job that is no longer wanted.
+CANCELS = ("cancelled", "superseded")
 _TRACEBACK = "Traceback (most recent call last)"
 _HEADLINE = re.compile(r"\S+: ")
 _ERROR_AFTER_FRAME = re.compile(r"^  .*\n\S", re.MULTILINE)

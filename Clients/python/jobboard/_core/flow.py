@@ -31,8 +31,12 @@ def _policies(answer: Any) -> list[GroupPolicy]:
 
 
 def group_policies(cluster: Cluster) -> Call[list[GroupPolicy]]:
-    """The board's policies."""
-    return _policies((yield from calls.get(cluster, f"{cluster.path}/groups", limit=1)))
+    """All of the board's policies and shared limits."""
+    answer = yield from calls.get(cluster, f"{cluster.path}/groups", limit=1)
+    # Older clusters have no other route.
+    if answer.get("policy_count", 0) > len(answer["policies"]):
+        answer = yield from calls.get(cluster, f"{cluster.path}/groups/policies")
+    return _policies(answer)
 
 
 def _rate(rate: Rate) -> dict[str, Any]:
@@ -51,8 +55,14 @@ def set_group(
     order: Literal["ready", "fifo"] | None = None,
     max_jobs: int | None = None,
     reset: bool = False,
+    together: bool = False,
 ) -> Call[list[GroupPolicy]]:
-    """Limits each group that matches, and returns the board's policies. `reset` removes the omitted limits."""
+    """Limits each group that matches, and returns the board's policies: if it has over 64, only those with this pattern.
+
+    `reset` removes the omitted limits. A policy that would take "fifo" from a group must state its `order`.
+
+    With `together`, it sets a shared limit: `running` and `rates` bind all matching groups in sum, besides their own policies.
+    """
     fields = {
         "pattern": pattern,
         "running": running,
@@ -61,13 +71,29 @@ def set_group(
         "order": values.choice(order),
         "max_jobs": max_jobs,
         "reset": reset,
+        "together": together or None,
     }
     return _policies((yield from calls.post_once(cluster, f"{cluster.path}/groups/set", fields)))
 
 
-def delete_group(cluster: Cluster, pattern: str) -> Call[list[GroupPolicy]]:
-    """Deletes the policy with this pattern, and returns the remaining ones. The jobs stay."""
-    return _policies((yield from calls.post_once(cluster, f"{cluster.path}/groups/delete", {"pattern": pattern})))
+def delete_group(cluster: Cluster, pattern: str, *, together: bool = False) -> Call[list[GroupPolicy]]:
+    """Deletes the policy with this pattern, or with `together` its shared limit. The jobs stay. It returns like `set_group`."""
+    fields = {"pattern": pattern, "together": together or None}
+    return _policies((yield from calls.post_once(cluster, f"{cluster.path}/groups/delete", fields)))
+
+
+def pause_group(
+    cluster: Cluster, group: str, *, reason: str | None = None, until: values.Time | None = None, duration: Duration | None = None
+) -> Call[Group]:
+    """Stops the claims of one group, which needn't have jobs. Posts go on. It replaces an earlier pause."""
+    end = {"until": values.timestamp(until, "until"), "for_ms": values.milliseconds(duration, "duration")}
+    fields = {"group": group, "reason": reason, **end}
+    return Group.from_json((yield from calls.post_once(cluster, f"{cluster.path}/groups/pause", fields)))
+
+
+def resume_group(cluster: Cluster, group: str) -> Call[Group]:
+    """Ends a group's pause."""
+    return Group.from_json((yield from calls.post_once(cluster, f"{cluster.path}/groups/resume", {"group": group})))
 
 
 class Timing(TypedDict, total=False):

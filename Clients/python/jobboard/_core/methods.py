@@ -204,6 +204,8 @@ class BaseClient:
     group_policies = _method(flow.group_policies)
     set_group = _method(flow.set_group)
     delete_group = _method(flow.delete_group)
+    pause_group = _method(flow.pause_group)
+    resume_group = _method(flow.resume_group)
     schedules = _iterator(flow.schedules)
     schedule = _method(flow.schedule)
     set_schedule = _method(flow.set_schedule)

@@ -9,8 +9,9 @@ from jobboard.errors import InvalidArgument, JobboardError, NotFound, Outcome, U
 
 #: The keys whose values the library makes itself, so a node that refuses one doesn't know it.
 _OWN_KEYS = (default_limit.KEY, "at_most_once", "in_order", "on_trash", "unstarted", "strict", "hold", "handled", "unhandled")
-#: The routes that came with format 7.
-_NEW_ROUTE = re.compile(r'/(emit|output|answer|post-with-signal)(\?[^"]*)?"')
+#: The keys and the routes that came with format 7.
+_NEW_KEYS = ("request", "inherit", "together")
+_NEW_ROUTE = re.compile(r'/(emit|output|answer|post-with-signal|groups/(pause|resume))(\?[^"]*)?"')
 
 
 def too_old(outcome: Outcome = "not_applied") -> Unsupported:
@@ -27,6 +28,6 @@ def explained(error: JobboardError) -> JobboardError:
     key = str(error.details.get("key")).rpartition(".")[2] if isinstance(error, InvalidArgument) else None
     # Only its words tell a missing route from a missing job. The test clock is an option, and another prefix is a wrong URL.
     lacks_route = isinstance(error, NotFound) and re.match(r'no such route: "/v1/(?!clock)', str(error))
-    if key == "request" or (lacks_route and _NEW_ROUTE.search(str(error))):
+    if key in _NEW_KEYS or (lacks_route and _NEW_ROUTE.search(str(error))):
         return _lacks_format_7(error.outcome)
     return too_old(error.outcome) if key in _OWN_KEYS or lacks_route else error

@@ -35,7 +35,7 @@ class JobOptions(TypedDict, total=False):
     """The options of a job. None is the same as omitting one, except that `traceparent=None` keeps the job out of a trace.
 
     `uuid`: the job's id. Posting the same job with it again has no effect. Default: a random one.
-    `priority`: "very_high", "high", "normal", "low" or "very_low". Default: "normal".
+    `priority`: "very_high", "high", "normal", "low" or "very_low". Default: "normal"; for a child, its caller's.
     `delay`: how long after the post the job can first be claimed.
     `not_before`: when the job can first be claimed; instead of `delay`.
     `expires_after`: how long after the post an unfinished job goes to the trash.
@@ -51,11 +51,14 @@ class JobOptions(TypedDict, total=False):
       follow-up that has arguments is refused.
     `key_until`: when the key becomes free. Default: "ended".
     `key_for`: how long after the post the key becomes free; instead of `key_until`.
-    `on_conflict`: what the post does if another job holds the key. Default: "same", which returns that job.
+    `on_conflict`: what the post does if another job holds the key. "supersede" cancels that job, also if it is running, and
+      the new one starts once its run and its `on_trash` job have ended. Default: "same", which returns that job.
     `max_delay`: how long after the job's first post "extend_delay" can delay it at most.
     `book`: a logbook that the job points to.
     `traceparent`: a W3C trace context. Default: the current span; for a task, otherwise the running job's trace.
-    `group`: the group whose limits apply to the job.
+    `group`: the group whose limits apply to the job. Default: for a child on its caller's board, the caller's.
+    `inherit`: whether a child takes its caller's priority, group and tags, and a follow-up or `on_trash` job the tags of the job
+      that it comes from. Default: True.
     `after`: up to 64 jobs of the same board that must be complete first.
     `after_group`: a group that must have no unclaimed or claimed jobs first.
     `after_failed`: what happens to the job if a dependency is trashed. Default: "trash".
@@ -76,11 +79,12 @@ class JobOptions(TypedDict, total=False):
     key: str | Callable[..., str | None] | None
     key_until: Literal["claimed", "ended"] | values.Time | None
     key_for: Duration | None
-    on_conflict: Literal["same", "refuse", "replace", "extend_delay"] | None
+    on_conflict: Literal["same", "refuse", "replace", "extend_delay", "supersede"] | None
     max_delay: Duration | None
     book: Book | None
     traceparent: str | None
     group: str | None
+    inherit: bool | None
     after: JobRef | Iterable[JobRef] | None
     after_group: str | None
     after_failed: Literal["trash", "run", "wait"] | None
@@ -91,6 +95,13 @@ def _book(book: Book) -> dict[str, str]:
     if not isinstance(book, Book):
         raise InvalidArgument(f"book must be a jobboard.Book; got {book!r}")
     return {"uuid": values.uuid_text(book.uuid), "name": book.name}
+
+
+def _inherit(given: bool) -> bool | None:
+    """Older clusters know only the default."""
+    if not isinstance(given, bool):
+        raise InvalidArgument(f"inherit must be True or False; got {given!r}")
+    return None if given else False
 
 
 def _hook(job: NewJob) -> dict[str, Any]:
@@ -111,6 +122,7 @@ _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "after_failed": values.choice,
     "tags": values.strings,
     "book": _book,
+    "inherit": _inherit,
     "on_trash": _hook,
     "after": lambda jobs: [uuid_of(job) for job in values.one_or_many(jobs)],
 }

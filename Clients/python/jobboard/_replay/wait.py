@@ -128,7 +128,7 @@ class Gate(Wait):
 def _failure(step: Step) -> JobFailed:
     uuid = step.child and step.child.uuid
     details, what = {"failure": step.value, "step": step.name, "uuid": uuid}, f"the child {uuid} of the step {step.name!r}"
-    if step.value == "cancelled":
-        return JobCancelled(f"{what} was cancelled", details=details)
+    if step.value in failure_texts.CANCELS:
+        return JobCancelled(f"{what} was {step.value}", details=details)
     failure = f": {failure_texts.cause(str(step.value))}" if step.value else ""
     return JobFailed(f"{what} is in the trash{failure}", details=details)

@@ -3,6 +3,7 @@ from __future__ import annotations
 import time
 
 from jobboard._client import Client
+from jobboard._core.patterns import Patterns
 from jobboard._worker.crashes import max_lost_claims
 from jobboard.errors import JobboardError
 from jobboard.models import Claim, GroupPolicy, Job
@@ -19,8 +20,8 @@ class Limits:
 
     def __init__(self, client: Client, *, only_rates: bool) -> None:
         self._client, self._only_rates = client, only_rates
-        #: By board: until when they count, and the policies. None if they can't be read, as without the role read.
-        self._known: dict[str, tuple[float, list[GroupPolicy] | None]] = {}
+        #: By board: until when they count, and the policies with a limit. None if they can't be read, as without the role read.
+        self._known: dict[str, tuple[float, Patterns | None]] = {}
 
     def apply_to(self, job: Job) -> bool:
         if not self._only_rates and max_lost_claims(job) == job.lost_claims + 1:
@@ -31,11 +32,11 @@ class Limits:
         until, policies = self._known.get(job.board, (0, None))
         if time.monotonic() >= until:
             try:
-                policies = self._client.using(board=job.board, timeout=1).group_policies()
+                policies = Patterns(filter(self._limits, self._client.using(board=job.board, timeout=1).group_policies()))
             except JobboardError:
                 policies = None
             self._known[job.board] = time.monotonic() + _MEMORY, policies
-        return policies is None or any(self._limits(policy) and _matches(policy.pattern, group) for policy in policies)
+        return policies is None or policies.find(group) is not None
 
     def _limits(self, policy: GroupPolicy) -> bool:
         return bool(policy.rates) or (not self._only_rates and (policy.running is not None or policy.order == "fifo"))
@@ -49,8 +50,4 @@ def takes_group_slot(client: Client, job: Claim | Job) -> bool:
         policies = client.using(board=job.board, timeout=1).group_policies()
     except JobboardError:
         return True
-    return any(policy.running is not None and _matches(policy.pattern, job.group) for policy in policies)
-
-
-def _matches(pattern: str, group: str) -> bool:
-    return group.startswith(pattern[:-1]) if pattern.endswith("*") else group == pattern
+    return Patterns(policy for policy in policies if policy.running is not None).find(job.group) is not None

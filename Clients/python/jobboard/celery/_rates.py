@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Collection
+from contextlib import suppress
 
 from jobboard._client import Client
+from jobboard._core.patterns import Patterns
 from jobboard.errors import JobboardError
 from jobboard.models import Job
 
@@ -19,24 +20,26 @@ _WINDOW = 0.25
 class Rates:
     def __init__(self, client: Client) -> None:
         self._client = client
-        #: By board: when it was read, and whether each pattern has a rate.
-        self._boards: dict[str, tuple[float, dict[str, bool]]] = {}
+        #: By board: when it was read, and its policies and its shared rates, if they could ever be read.
+        self._boards: dict[str, tuple[float, tuple[Patterns, Patterns] | None]] = {}
 
     def apply_to(self, job: Job) -> bool:
         """May send a request, if the job has a group."""
         if job.group is None:
             return False
-        patterns = self._patterns(job.board)
-        return patterns.get(_followed(job.group, patterns), False)
+        if (patterns := self._patterns(job.board)) is None:
+            # Until they can be read, as without the role read, any group may have a rate.
+            return True
+        return any((policy := each.find(job.group)) and policy.rates for each in patterns)
 
-    def _patterns(self, board: str) -> dict[str, bool]:
+    def _patterns(self, board: str) -> tuple[Patterns, Patterns] | None:
         known = self._boards.get(board)
         if known is None or time.monotonic() - known[0] >= _FRESH:
-            try:
-                found = {each.pattern: bool(each.rates) for each in self._client.using(board=board, timeout=1).group_policies()}
-            except JobboardError:
-                # Until they can be read, as without the role read, any group may have a rate.
-                found = known[1] if known else {"*": True}
+            found = known[1] if known else None
+            with suppress(JobboardError):
+                policies = self._client.using(board=board, timeout=1).group_policies()
+                own = Patterns(each for each in policies if not each.together)
+                found = own, Patterns(each for each in policies if each.together and each.rates)
             known = self._boards[board] = time.monotonic(), found
         return known[1]
 
@@ -52,10 +55,3 @@ class Pace:
         if (elapsed := now - self._since) >= _WINDOW:
             self._started, self._since, self._rate = started, now, (started - self._started) / elapsed
         return self._rate
-
-
-def _followed(group: str, patterns: Collection[str]) -> str:
-    """The group's own name, or else its longest prefix."""
-    if group in patterns:
-        return group
-    return max((each for each in patterns if each.endswith("*") and group.startswith(each[:-1])), key=len, default="")

@@ -112,6 +112,9 @@ class DjangoApp(App):
         if "key" in options and callable(options["key"]):
             options = keys.with_key(task.name, options, signature_of(task), args, kwargs)
         job = self._new_job(task.module_path, task.queue_name, details, with_hook(options, args, kwargs), rules)
+        if task.priority == 0 and job.fields.get("priority") == "NORMAL":
+            # Django's default, which must not keep a child from inheriting.
+            del job.fields["priority"]
         job._positional_names = positional_names(task)
         if "key" in options:
             job._argument_members = ("args", "kwargs")

@@ -42,6 +42,7 @@ class JobboardBackend(BaseTaskBackend):
     - Another program can post such a job, also with just the keyword arguments as details. That job doesn't get the task's job
       options, so give it a `max_failures`.
     - Priorities from 1 to 50 become HIGH, and higher ones VERY_HIGH. Negative numbers likewise become LOW and VERY_LOW.
+      A child with the priority 0 gets its caller's, unless it has `inherit=False`.
     - `task.app.handle(result.id).cancel()` cancels a job, and `task.client.signal(result.id, name, value)` sends it a signal.
     - That handle can also `ask` and `follow`. A task of this backend has `post_with_signal` and `post_and_ask`, like a `Task`.
     - `call` gives a child's return value, while a parent's is `parent.result["return_value"]`.
