@@ -324,7 +324,8 @@ class ItemConverter(Converter):
     def result(self) -> Type:
         returned = _resolved(self._function, signatures.for_converting(self._function).return_annotation, "the result")
         kinds = [each if each is types.NoneType else _element(each, "the result") for each in _members(returned)]
-        results = [each for kind in kinds for each in _members(kind) if not _is_exception(each)]
+        members = (Any if each is inspect.Parameter.empty else each for kind in kinds for each in _members(kind))
+        results = [each for each in members if not _is_exception(each)]
         return Type(functools.reduce(operator.or_, results or [None]), "the result")
 
     @functools.cached_property
