@@ -97,6 +97,9 @@ func (s *scope) takeStep(ctx context.Context, name string, rules *handler, funct
 		const text = "the step %q has wrong options: AtMostOnce is for a whole task, whose steps can't have %s"
 		return replay.Step{}, final(invalid(text, name, retryOptions))
 	}
+	if rules.batchWait != nil {
+		return replay.Step{}, final(invalid("the step %q has the option BatchWait, which is for HandleBatch", name))
+	}
 	work := func(ctx context.Context) (stepOutcome, error) { return s.attempt(ctx, name, rules, function) }
 	for hasFailed := false; ; hasFailed = true {
 		// The handler must not see a step give up before its last attempt, so the end of its own context doesn't count.

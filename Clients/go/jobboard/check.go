@@ -111,7 +111,8 @@ func (w *Worker) CheckListing(ctx context.Context, listing []byte) (found []Mism
 
 // checkJob adds the job to those that were found, if a run would hold or break it.
 func (w *Worker) checkJob(ctx context.Context, job *JobInfo, found []Mismatch) ([]Mismatch, error) {
-	if (len(job.Steps) == 0 && !job.hasOwnSteps()) || job.State == Complete || w.handler(job.Name) == nil {
+	h := w.handler(job.Name)
+	if (len(job.Steps) == 0 && !job.hasOwnSteps()) || job.State == Complete || h == nil || h.batch != nil {
 		return found, nil
 	}
 	loop := &workerLoop{

@@ -2,6 +2,7 @@
 //
 // A [Task] declares a kind of job. A [Client] posts its jobs and reads their results, and a [Worker] runs them with the
 // handler that [Task.Handle] has set. A job runs at least once, so make its effects safe to repeat.
+// With [Task.HandleBatch], one call of a handler serves many jobs.
 //
 // In a handler, [Step], [Sleep], [WaitFor], [Call], [First] and [Parallel] make a workflow that survives its worker.
 // [ContinueWith] starts it again, and [HasVersion] lets its code change while jobs wait.

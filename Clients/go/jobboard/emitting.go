@@ -13,8 +13,8 @@ import (
 
 // Emit adds up to 64 KiB of JSON to a topic of the handler's job, for [Client.Follow]. A topic must not begin with "$".
 //
-// It never waits. Values are sent in batches, and always before the step, suspension or end that follows them. If more than 4 MiB
-// are unsent, the oldest are dropped. Values that can't be delivered are no error.
+// It never waits. Values share requests, and are always sent before the step, suspension or end that follows them. If more than
+// 4 MiB are unsent, the oldest are dropped. Values that can't be delivered are no error.
 //
 // If an attempt of a step or a job fails, followers learn that its values are void. A replay emits nothing again: outside steps,
 // it skips as many values as the earlier runs have emitted, for each topic and each index in [Parallel]. So keep the order of

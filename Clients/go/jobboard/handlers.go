@@ -14,9 +14,13 @@ import (
 const maxFollowUps = 4096
 
 // CurrentJob returns the job whose handler has got ctx, as it was claimed, or nil outside a handler. Don't change it.
+// For a batch, it has only a Name and a Board; see [CurrentBatch].
 func CurrentJob(ctx context.Context) *JobInfo {
 	if s := scopeOf(ctx); s != nil {
 		return s.run.job
+	}
+	if b := batchOf(ctx); b != nil {
+		return b.job
 	}
 	return nil
 }

@@ -54,13 +54,16 @@ func newWorkerLoop(ctx context.Context, w *Worker, config *WorkerConfig) *worker
 	c := w.client.cluster
 	settings := worker.Settings{
 		Concurrency: config.Concurrency, Grace: config.Grace, UntilIdle: testmode.IsOn(ctx), TaskNames: w.taskNames,
+		NamesBesideBatches: w.namesBesideBatches,
 	}
 	return &workerLoop{
 		worker: w, config: config, cluster: c, log: c.Log, session: &session{cluster: c, config: config},
 		isTest: testmode.SkipsSleeps(ctx), stop: ctx.Done(), base: context.WithoutCancel(ctx),
 		core:     worker.NewCore(settings, c.Log),
 		finished: make(chan worker.FinishedRun, 2*config.Concurrency), starts: make(chan *run, config.Concurrency),
-		answers: make(chan event, worker.MaxReports+2*(worker.MaxOverdue+1)), emitting: make(chan struct{}, maxEmitting),
+		// Each slot may have a top-up.
+		answers:  make(chan event, config.Concurrency+worker.MaxReports+2*(worker.MaxOverdue+1)),
+		emitting: make(chan struct{}, maxEmitting),
 	}
 }
 
@@ -134,7 +137,14 @@ func (l *workerLoop) isStopping() bool {
 
 // noticeEndedContexts is needed since heartbeats and time limits end a handler's context directly, without a detour.
 func (l *workerLoop) noticeEndedContexts() {
+	l.feed(func(now time.Time) []worker.Action {
+		return l.core.LostWhileGathered(func(w *worker.Work) bool { return w.Run.(*run).isLost() }, now)
+	})
 	for _, w := range l.core.Running {
+		if b, isBatch := w.Run.(*batchRun); isBatch {
+			b.noticeEnd()
+			continue
+		}
 		r := w.Run.(*run)
 		if w.Cause != nil {
 			w.HoldsUpCompensation = w.Cause == ErrTimeLimit && (w.HoldsUpCompensation || r.flow.holdsUpCompensation())
@@ -161,7 +171,13 @@ func (l *workerLoop) feed(e event) {
 	}
 }
 
+const stuckWarning = "a handler has not returned since its context ended"
+
 func (l *workerLoop) perform(a worker.Action) {
+	if a.Work != nil && a.Work.Members != nil {
+		l.performOnBatch(a)
+		return
+	}
 	var r *run
 	if a.Work != nil {
 		r = a.Work.Run.(*run)
@@ -179,7 +195,7 @@ func (l *workerLoop) perform(a worker.Action) {
 	case worker.DoEnd:
 		r.cancel(a.Cause)
 	case worker.DoForget:
-		r.logger().Warn("a handler has not returned since its context ended", "cause", a.Cause)
+		r.logger().Warn(stuckWarning, "cause", a.Cause)
 		r.logVerdict(a.Cause)
 	case worker.DoSettle:
 		// It may never have started.
@@ -210,6 +226,9 @@ func (l *workerLoop) admit(claims *ledger, jobs []any, now time.Time) []*worker.
 	works := make([]*worker.Work, 0, len(jobs))
 	for _, job := range jobs {
 		if r := newRun(l, claims, job.(*JobInfo)); claims.add(r, now) {
+			if r.handler != nil && r.handler.batch != nil && r.work.Kept == nil {
+				r.prepareForBatch()
+			}
 			works = append(works, &r.work)
 		} else {
 			r.cancel(nil)

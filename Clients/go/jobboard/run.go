@@ -24,6 +24,8 @@ type run struct {
 	flow       workflow
 	checkpoint savedCheckpoint
 	result     json.RawMessage
+	// item is set if the job is for a batch.
+	item *batchItem
 	// finding is set in a check, if the handler has failed before the end of the job's record.
 	finding string
 	// onlyFailure is the error of a handler with AtMostOnce.
@@ -51,8 +53,7 @@ func (r *run) execute() {
 		r.finish(worker.Abandon(&r.held, worker.UnknownDelay, true))
 		return
 	}
-	r.checkpoint.data, r.checkpoint.misfit = takeMisfit(r.job.Checkpoint)
-	r.job.Checkpoint = r.checkpoint.data
+	r.readCheckpoint()
 	if r.held.MaxRun > 0 {
 		r.flow.endsAt = time.Now().Add(r.held.MaxRun)
 	}
@@ -62,7 +63,7 @@ func (r *run) execute() {
 		r.flow.branchGrace = min(longestBranchGrace, limit/4)
 		release = r.limitStretches(limit)
 	}
-	protect(func() error { return r.call(r.ctx, r.loop.config.Middleware) }, func(err error) {
+	protect(func() error { return callThrough(r.ctx, r.loop.config.Middleware, r.job, r) }, func(err error) {
 		cause := context.Cause(r.ctx)
 		r.flow.leaveWaits(err)
 		r.flow.awaitSteps()
@@ -74,15 +75,28 @@ func (r *run) execute() {
 		}
 		release()
 		r.keepResult(err, cause)
-		// The error's methods and the predicate are users' code too.
-		var e *worker.Ending
-		protect(func() error { e = r.decide(err, cause); return nil }, func(another error) {
-			if another != nil {
-				e = r.failed(fmt.Sprintf("an error of the type %T could not be handled: %v", err, another), worker.BoardsDelay)
-			}
-			r.finish(e)
-		})
+		r.conclude(err, cause, r.finish)
 	})
+}
+
+func (r *run) readCheckpoint() {
+	r.checkpoint.data, r.checkpoint.misfit = takeMisfit(r.job.Checkpoint)
+	r.job.Checkpoint = r.checkpoint.data
+}
+
+// conclude protects decide, since the error's methods and the predicate are users' code too.
+func (r *run) conclude(err, cause error, done func(*worker.Ending)) {
+	var e *worker.Ending
+	protect(func() error { e = r.decide(err, cause); return nil }, func(another error) {
+		if another != nil {
+			e = r.failed(unhandledText(err, another), worker.BoardsDelay)
+		}
+		done(e)
+	})
+}
+
+func unhandledText(err, another error) string {
+	return fmt.Sprintf("an error of the type %T could not be handled: %v", err, another)
 }
 
 // limitStretches ends a run once its handler has spent the time limit outside steps and waits, in one piece.
@@ -124,22 +138,37 @@ func (r *run) keepResult(err, cause error) {
 
 // finish takes nil if the claim is lost.
 func (r *run) finish(e *worker.Ending) {
-	r.output.Load().flush()
-	r.cancel(nil)
-	r.flow.leave(func() { r.flow.isRunning = false })
+	r.end()
 	r.loop.finished <- worker.FinishedRun{Work: &r.work, Ending: e}
 }
 
-func (r *run) call(ctx context.Context, middleware []Middleware) error {
-	if len(middleware) > 0 {
-		return middleware[0](ctx, r.job, func(ctx context.Context) error { return r.call(ctx, middleware[1:]) })
+func (r *run) end() {
+	r.output.Load().flush()
+	r.cancel(nil)
+	r.flow.leave(func() { r.flow.isRunning = false })
+}
+
+// callee is a run or a batch.
+type callee interface{ call(context.Context) error }
+
+func callThrough(ctx context.Context, middleware []Middleware, job *JobInfo, last callee) error {
+	if len(middleware) == 0 {
+		return last.call(ctx)
 	}
+	return middleware[0](ctx, job, func(ctx context.Context) error { return callThrough(ctx, middleware[1:], job, last) })
+}
+
+func (r *run) call(ctx context.Context) error {
 	result, err := r.handler.call(ctx, r)
 	if err != nil {
 		// A middleware may hide the error, or call again.
 		r.flow.locked(func() { r.flow.followUps = nil })
 		return err
 	}
+	return r.setResult(result)
+}
+
+func (r *run) setResult(result any) (err error) {
 	if r.result, err = encodeValue(result, "the result"); err != nil {
 		return final(fmt.Errorf("the task has run, but its outcome can't be stored: %w", err))
 	}

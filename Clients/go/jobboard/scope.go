@@ -56,6 +56,9 @@ func handlerScope(ctx context.Context, function string) (*scope, error) {
 	if s := scopeOf(ctx); s != nil {
 		return s, nil
 	}
+	if batchOf(ctx) != nil {
+		return nil, final(invalid("%s is not possible in the handler of a batch; post a job that does it", function))
+	}
 	return nil, invalid("%s needs the context of a handler", function)
 }
 

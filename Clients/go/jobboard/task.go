@@ -139,6 +139,9 @@ func (h JobHandle[R]) onBoard(ctx context.Context) (*Client, error) {
 	if s := scopeOf(ctx); s != nil {
 		return s.run.loop.worker.client.WithBoard(h.Board), nil
 	}
+	if b := batchOf(ctx); b != nil {
+		return b.loop.worker.client.WithBoard(h.Board), nil
+	}
 	return nil, invalid("a handle that was read from JSON needs the context of a handler; elsewhere, use Task.Lookup")
 }
 

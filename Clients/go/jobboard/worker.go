@@ -16,7 +16,7 @@ import (
 
 // WorkerConfig says what a worker claims, and how. Its zero value is usable.
 type WorkerConfig struct {
-	// Concurrency is how many jobs run at once, up to 1,000. Default: 16.
+	// Concurrency is how many jobs or batches run at once, up to 1,000. Default: 16.
 	Concurrency int
 	// Boards maps up to 16 boards to their weights, from 1 to 1,000: the relative chance that each is tried first.
 	// Default: the boards of the tasks that have handlers when it starts. A task without a [Board] is on the client's.
@@ -47,6 +47,9 @@ type WorkerConfig struct {
 // Middleware runs around a handler, which it calls with next. What it returns counts as the handler's error.
 // A job that has to wait has not failed, but next returns [ErrSuspended] for it. To run a job again, return [Retry]: a second
 // call of next would find its steps' names used.
+//
+// It runs once for a batch, with a job that has only a Name and a Board; [CurrentBatch] has the real ones. There, next returns
+// the handler's own error, and not those of single jobs.
 type Middleware func(ctx context.Context, job *JobInfo, next func(context.Context) error) error
 
 // The causes with which a handler's context ends; see [context.Cause].
@@ -91,6 +94,8 @@ type handler struct {
 	attempts     int
 	backoff      func(failure int, err error) time.Duration
 	retryIf      func(error) bool
+	batch        *batchHandler
+	batchWait    *time.Duration
 }
 
 // with returns a copy that has these options too.
@@ -123,6 +128,8 @@ type Worker struct {
 	handlers map[string]*handler
 	// names has those of the handlers, sorted. It is nil until they are needed.
 	names []string
+	// besideBatches has those that don't take batches, if others do.
+	besideBatches []string
 }
 
 // NewWorker returns a worker without handlers. [Worker.Run] checks the configuration.
@@ -142,9 +149,16 @@ func NewWorker(client *Client, config WorkerConfig) *Worker {
 
 func (w *Worker) register(name, board string, options []HandlerOption, call func(context.Context, *run) (any, error)) {
 	h := handler{call: call, board: board}.with(options)
+	if h.batchWait != nil {
+		panic(fmt.Sprintf("jobboard: the task %q has the option BatchWait, which needs HandleBatch", name))
+	}
 	if h.isAtMostOnce && h.retries() {
 		panic(fmt.Sprintf("jobboard: the task %q has the option AtMostOnce, so it can't have %s", name, retryOptions))
 	}
+	w.add(name, h)
+}
+
+func (w *Worker) add(name string, h *handler) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.handlers[name] != nil {
@@ -154,13 +168,30 @@ func (w *Worker) register(name, board string, options []HandlerOption, call func
 	w.names = nil
 }
 
+func (w *Worker) namesBesideBatches() []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.listNames()
+	return w.besideBatches
+}
+
 func (w *Worker) taskNames() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.names == nil {
-		w.names = slices.Sorted(maps.Keys(w.handlers))
-	}
+	w.listNames()
 	return w.names
+}
+
+// listNames is called with the lock.
+func (w *Worker) listNames() {
+	if w.names != nil {
+		return
+	}
+	w.names = slices.Sorted(maps.Keys(w.handlers))
+	others := slices.DeleteFunc(slices.Clone(w.names), func(name string) bool { return w.handlers[name].batch != nil })
+	if 0 < len(others) && len(others) < len(w.names) {
+		w.besideBatches = others
+	}
 }
 
 func (w *Worker) handler(name string) *handler {

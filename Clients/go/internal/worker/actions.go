@@ -14,6 +14,8 @@ type Settings struct {
 	UntilIdle bool
 	// TaskNames returns the names that have a handler by now.
 	TaskNames func() []string
+	// NamesBesideBatches returns those that don't take batches, or nil if no task does.
+	NamesBesideBatches func() []string
 }
 
 // Job is what the core knows of a claimed job.
@@ -32,7 +34,7 @@ type Job struct {
 
 type jobKey struct{ uuid, board string }
 
-// Work is a claimed job, until it has an ending and its handler has returned.
+// Work is a claimed job, until it has an ending and its handler has returned. It can also be a batch of such jobs.
 type Work struct {
 	Job *Job
 	// Run is the loop's. The core never looks into it.
@@ -40,8 +42,12 @@ type Work struct {
 	HasTask bool
 	// IsFromOldCluster is set if the cluster has none of the rules that a run relies on.
 	IsFromOldCluster bool
-	// Kept is the ending that an earlier attempt has stored because the cluster refused it for now, if any.
+	// Kept is its ending if it needs no run, such as one that an earlier attempt has stored because it was refused for now.
 	Kept *Ending
+	// Batch is set if the job is to be gathered.
+	Batch *BatchRules
+	// Members is set for a batch, whose Job is that of the first. It is started and ended as a whole, but they are settled.
+	Members []*Work
 
 	claimedAt time.Time
 
@@ -120,11 +126,14 @@ type ClaimAnswer struct {
 	MayHaveStrays bool
 }
 
-// ReportRequest sends endings, and claims up to Count jobs that replace them in the same exchange.
+// ReportRequest sends endings, and claims up to Count jobs that replace them in the same exchange. A top-up only claims.
 type ReportRequest struct {
 	Endings []*Ending
 	Count   int
 	Names   []string
+
+	// topsUp belongs to the core.
+	topsUp *openBatch
 }
 
 // ReportAnswer is what has become of a ReportRequest.

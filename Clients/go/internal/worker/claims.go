@@ -42,9 +42,14 @@ func (c *Core) claimMore(now time.Time) {
 	if c.room() == 0 || s.isClaiming || (!c.outbox.isEmpty() && !c.lacksSession) {
 		return
 	}
+	count, names := c.wanted(now)
+	if count == 0 {
+		return
+	}
 	r := &ClaimRequest{
-		Count: c.room(), Wait: pace.ClaimSlice, Names: c.claimNames(now), Failures: s.failures, RecoversStrays: s.mayHaveStrays,
-		MayBeOverdue: s.overdue < MaxOverdue, Threshold: max(s.pace.Threshold(now), s.emptyPace.Threshold(now)),
+		Count: count, Wait: c.waitBeforeBatches(pace.ClaimSlice, now), Names: names, Failures: s.failures,
+		RecoversStrays: s.mayHaveStrays,
+		MayBeOverdue:   s.overdue < MaxOverdue, Threshold: max(s.pace.Threshold(now), s.emptyPace.Threshold(now)),
 	}
 	if r.RecoversStrays {
 		// So that another silent node is noticed sooner.
@@ -63,6 +68,15 @@ func (c *Core) claimMore(now time.Time) {
 	c.ask(Action{Kind: DoClaim, Claim: r})
 }
 
+// wanted returns the count and the names for a claim that is not a top-up.
+func (c *Core) wanted(now time.Time) (count int, names []string) {
+	count = max(min(c.room(), c.unrequested()), 0)
+	if left := c.leftForBatches(); left > 0 {
+		return min(count, left), c.claimNames(now)
+	}
+	return count, c.usable(c.settings.NamesBesideBatches(), now)
+}
+
 // ClaimOverdue says that the claim's node has fallen silent. The next claim begins beside it.
 func (c *Core) ClaimOverdue(r *ClaimRequest, now time.Time) []Action {
 	c.releaseSlots(r)
@@ -79,7 +93,7 @@ func (c *Core) Claimed(r *ClaimRequest, answer ClaimAnswer, now time.Time) []Act
 	} else {
 		s.emptyPace.Sample(answer.Sent.Add(r.Wait), now)
 	}
-	c.take(answer.Works, r.Names != nil, now)
+	c.take(answer.Works, r.Names != nil, len(answer.Works) >= r.Count, now)
 	c.endClaim(r, answer.MayHaveStrays)
 	if r.isOverdue {
 		return c.advance(now)

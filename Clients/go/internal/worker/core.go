@@ -37,7 +37,8 @@ var ErrOverdue = errors.New("jobboard: a step has not returned after its time li
 // Each event takes the time and returns actions, which are valid until the next event. It reads no clock, and neither waits
 // nor locks. The events of requests are in claims.go and reports.go.
 //
-// A job has a slot from the request that may claim it until its ending is sent and its handler has returned.
+// A job has a slot from the request that may claim it until its ending is sent and its handler has returned. One that
+// is gathered for a batch has none, and the whole batch then has one.
 type Core struct {
 	settings Settings
 	log      *slog.Logger
@@ -54,6 +55,7 @@ type Core struct {
 	claims       claimState
 	filter       nameFilter
 	outbox       outbox
+	batches      batchState
 	// held has the refused outcomes that only this worker has.
 	held map[*Work]heldOutcome
 
@@ -68,7 +70,13 @@ type Core struct {
 }
 
 func NewCore(settings Settings, log *slog.Logger) *Core {
-	return &Core{settings: settings, log: log, Running: map[jobKey]*Work{}, held: map[*Work]heldOutcome{}}
+	if settings.NamesBesideBatches == nil {
+		settings.NamesBesideBatches = func() []string { return nil }
+	}
+	return &Core{
+		settings: settings, log: log, Running: map[jobKey]*Work{}, held: map[*Work]heldOutcome{},
+		batches: batchState{members: map[jobKey]bool{}},
+	}
 }
 
 // Tick is due at the start, and then at each TickInterval.
@@ -81,7 +89,7 @@ func (c *Core) Tick(now time.Time) []Action {
 		}
 		switch {
 		case w.Cause == nil && isGraceOver:
-			c.tell(w, ErrWorkerStopped, Abandon(w.Job, BoardsDelay, false), now)
+			c.tell(w, ErrWorkerStopped, w.stopped(), now)
 		case w.Cause != nil && !w.isStuck && now.Sub(w.toldAt) >= limit:
 			c.noteStuck(w)
 			c.ask(Action{Kind: DoForget, Work: w, Cause: w.Cause})
@@ -89,6 +97,7 @@ func (c *Core) Tick(now time.Time) []Action {
 		}
 	}
 	c.retryHeld(now)
+	c.returnGathered(now)
 	return c.advance(now)
 }
 
@@ -128,6 +137,9 @@ func (c *Core) Finished(runs []FinishedRun, now time.Time) []Action {
 			continue
 		}
 		delete(c.Running, each.Work.link())
+		for _, member := range each.Work.Members {
+			delete(c.batches.members, member.link())
+		}
 		if each.Work.isStuck {
 			c.stuck--
 		} else {
@@ -202,8 +214,8 @@ func (c *Core) room() int {
 	return max(c.settings.Concurrency-len(c.Running)-len(c.outbox.waiting)-c.heldSlots()-c.reserved, 0)
 }
 
-// take starts the jobs of an answer. wasFiltered says whether the claim had names.
-func (c *Core) take(works []*Work, wasFiltered bool, now time.Time) {
+// take starts or gathers the jobs of an answer. wasFiltered says whether the claim had names.
+func (c *Core) take(works []*Work, wasFiltered, wantsTopUp bool, now time.Time) {
 	for _, w := range works {
 		w.claimedAt = now
 		if w.IsFromOldCluster {
@@ -213,19 +225,25 @@ func (c *Core) take(works []*Work, wasFiltered bool, now time.Time) {
 		case c.isStopping || len(c.Running) >= c.settings.Concurrency:
 			// An overdue claim has given its slots to the next one.
 			c.queueEnding(w, Abandon(w.Job, BoardsDelay, true), now)
-		case c.Running[w.link()] != nil:
+		case c.Running[w.link()] != nil || c.batches.members[w.link()]:
 			// The run that has lost the earlier claim is still cleaning up.
 			c.queueEnding(w, Abandon(w.Job, time.Second, true), now)
 		case kept != nil:
 			c.queueEnding(w, kept, now)
 		case !w.HasTask:
 			c.queueEnding(w, c.leaveUnknown(w.Job, wasFiltered, now), now)
+		case w.Batch != nil:
+			c.gather(w, wantsTopUp)
 		default:
-			c.Running[w.link()] = w
-			c.claims.isIdle = false
-			c.ask(Action{Kind: DoStart, Work: w})
+			c.start(w)
 		}
 	}
+}
+
+func (c *Core) start(w *Work) {
+	c.Running[w.link()] = w
+	c.claims.isIdle = false
+	c.ask(Action{Kind: DoStart, Work: w})
 }
 
 // advance does whatever has become possible.
@@ -233,7 +251,9 @@ func (c *Core) advance(now time.Time) []Action {
 	if !c.IsOver {
 		if c.isStopping {
 			c.retryHeld(now)
+			c.returnGathered(now)
 		}
+		c.advanceBatches(now)
 		c.reportMore(now)
 		if c.isStopping {
 			c.drain(now)

@@ -20,6 +20,7 @@ type rig struct {
 	// The latest requests that the core has asked for.
 	lastClaim  *ClaimRequest
 	lastReport *ReportRequest
+	lastBatch  *Work
 }
 
 // newRig returns a core whose first claim is in flight.
@@ -87,6 +88,10 @@ func (r *rig) describe(a Action) (text string) {
 		return " " + a.Delay.String()
 	case DoStopClaims:
 		return ""
+	}
+	if a.Work.Members != nil {
+		r.lastBatch = a.Work
+		return fmt.Sprint(" ", a.Work.Job.UUID, "+", len(a.Work.Members)-1)
 	}
 	return " " + a.Work.Job.UUID
 }

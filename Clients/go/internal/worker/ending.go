@@ -30,6 +30,8 @@ type Ending struct {
 	Work *Work
 	// Then is sent once this one has succeeded, and Otherwise is sent if it was refused.
 	Then, Otherwise *Ending
+	// Parts is all that the ending of a batch has: one for each member, or nil if its claim is lost.
+	Parts []*Ending
 
 	// Of a consume.
 	result    json.RawMessage

@@ -26,11 +26,11 @@ func (c *Core) claimNames(now time.Time) []string {
 	if !now.Before(c.filter.neededUntil) {
 		return nil
 	}
-	return c.usableNames(now)
+	return c.usable(c.settings.TaskNames(), now)
 }
 
-func (c *Core) usableNames(now time.Time) []string {
-	names := c.settings.TaskNames()
+// usable returns nil if a claim can't have these names.
+func (c *Core) usable(names []string, now time.Time) []string {
 	if now.Before(c.filter.uselessUntil) || len(names) > maxNames || len(jsontext.Must(names)) > maxNamesBytes {
 		return nil
 	}
@@ -42,7 +42,7 @@ func (c *Core) leaveUnknown(job *Job, wasFiltered bool, now time.Time) *Ending {
 	if wasFiltered {
 		c.filter.uselessUntil = now.Add(filterTime)
 	}
-	if c.usableNames(now) == nil {
+	if c.usable(c.settings.TaskNames(), now) == nil {
 		c.log.Warn("no task has this name; the job is delayed", "task", job.Name, "job", job.UUID, "delay", UnknownDelay)
 		return Abandon(job, UnknownDelay, false)
 	}

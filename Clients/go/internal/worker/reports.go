@@ -19,8 +19,8 @@ const (
 // outbox has the endings on their way to the cluster.
 type outbox struct {
 	waiting []*Ending
-	// reports counts the requests in flight.
-	reports int
+	// These count the requests in flight.
+	reports, topUps int
 	// It has had endings since gatheredSince, and rests until pausedUntil after an error.
 	gatheredSince, pausedUntil time.Time
 	// While isGathering is set, the event Gathered will come at gatheredAt.
@@ -29,10 +29,14 @@ type outbox struct {
 }
 
 // isEmpty ignores the held outcomes, for which nothing waits.
-func (o *outbox) isEmpty() bool { return len(o.waiting) == 0 && o.reports == 0 }
+func (o *outbox) isEmpty() bool { return len(o.waiting) == 0 && o.reports == 0 && o.topUps == 0 }
 
 // queueEnding puts an ending into the outbox. There is none if the claim is lost.
 func (c *Core) queueEnding(w *Work, e *Ending, now time.Time) {
+	if w.Members != nil {
+		c.endBatch(w, e, now)
+		return
+	}
 	if e == nil {
 		c.ask(Action{Kind: DoSettle, Work: w, WasRefused: true})
 		return
@@ -88,16 +92,19 @@ func (c *Core) report(now time.Time) {
 	r := &ReportRequest{Endings: slices.Clone(o.waiting[:taken])}
 	o.waiting = slices.Delete(o.waiting, 0, taken)
 	o.reports++
-	// An ending that has a sequel frees no slot yet.
-	if !c.lacksSession && slices.ContainsFunc(r.Endings, func(e *Ending) bool { return e.Then == nil }) {
-		r.Count = c.room()
-		r.Names = c.claimNames(now)
+	c.advanceBatches(now)
+	// An ending that has a sequel frees no slot yet. A claim beside a top-up would take the jobs that it is for.
+	if !c.lacksSession && o.topUps == 0 && slices.ContainsFunc(r.Endings, func(e *Ending) bool { return e.Then == nil }) {
+		r.Count, r.Names = c.wanted(now)
 	}
 	c.reserved += r.Count
 	c.ask(Action{Kind: DoReport, Report: r})
 }
 
 func (c *Core) Reported(r *ReportRequest, answer ReportAnswer, now time.Time) []Action {
+	if r.topsUp != nil {
+		return c.toppedUp(r, answer.Works, now)
+	}
 	o := &c.outbox
 	o.reports--
 	c.reserved -= r.Count
@@ -130,6 +137,6 @@ func (c *Core) Reported(r *ReportRequest, answer ReportAnswer, now time.Time) []
 		o.pausedUntil = now.Add(reportPause)
 	}
 	c.dropFilterIfRefused(r.Names, answer.ClaimErr, now)
-	c.take(answer.Works, r.Names != nil, now)
+	c.take(answer.Works, r.Names != nil, len(answer.Works) >= r.Count, now)
 	return c.advance(now)
 }
