@@ -155,7 +155,13 @@ func (d *driver) work(r *request) {
 }
 
 func announce(ctx context.Context, job *jobboard.JobInfo, next func(context.Context) error) error {
-	emit(object{"event": "started", "uuid": job.UUID, "fence": job.Fence})
+	jobs := jobboard.CurrentBatch(ctx)
+	if jobs == nil {
+		jobs = append(jobs, job)
+	}
+	for _, each := range jobs {
+		emit(object{"event": "started", "uuid": each.UUID, "fence": each.Fence})
+	}
 	return next(ctx)
 }
 

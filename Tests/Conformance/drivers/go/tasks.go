@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -31,6 +32,38 @@ func handleTasks(worker *jobboard.Worker) {
 		jobboard.NewTask[details, any](name).Handle(worker, handler)
 	}
 	jobboard.NewTask[details, any]("limited").Handle(worker, hang, jobboard.TimeLimit(time.Second))
+	for name, wait := range map[string]time.Duration{"bulk": 300 * time.Millisecond, "bulk_slow": time.Minute} {
+		jobboard.NewTask[details, any](name).HandleBatch(worker, 20, bulk, jobboard.BatchWait(wait))
+	}
+}
+
+func bulk(ctx context.Context, jobs []*jobboard.BatchJob[details, any]) (err error) {
+	var uuids []string
+	var longest ms
+	for _, job := range jobs {
+		uuids = append(uuids, job.UUID)
+		longest = max(longest, job.Details.MS)
+		switch job.Details.How {
+		case "throw":
+			err = errBoom
+		case "throw_reject":
+			err = cmp.Or(err, jobboard.Reject(errBoom))
+		case "error":
+			job.SetError(errBoom)
+		case "reject":
+			job.SetError(jobboard.Reject(errBoom))
+		default:
+			job.SetResult(job.Details.Value)
+		}
+	}
+	emit(object{"event": "batch", "uuids": uuids})
+	select {
+	case <-time.After(longest.Duration()):
+		return err
+	case <-ctx.Done():
+		emit(object{"event": "stopped", "uuid": uuids[0]})
+		return context.Cause(ctx)
+	}
 }
 
 func echo(_ context.Context, job *job) (any, error) { return job.Details.Value, nil }
