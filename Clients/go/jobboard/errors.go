@@ -119,7 +119,7 @@ func invalid(format string, arguments ...any) *Error {
 	return newError(ErrInvalidArgument, format, arguments...)
 }
 
-// ErrJobCancelled matches the [JobError] of a job that was cancelled.
+// ErrJobCancelled matches the [JobError] of a job that was cancelled, or superseded by a newer one with its key.
 var ErrJobCancelled = errors.New("the job was cancelled")
 
 // JobError says that a job has no result because it is in the trash.
@@ -173,7 +173,7 @@ func printable(text string) string {
 	return result.String()
 }
 
-// Is reports whether target is [ErrJobCancelled] and the job was cancelled.
+// Is reports whether target is [ErrJobCancelled] and the job was cancelled or superseded.
 func (e *JobError) Is(target error) bool {
-	return target == ErrJobCancelled && e.Failure == "cancelled"
+	return target == ErrJobCancelled && (e.Failure == "cancelled" || e.Failure == "superseded")
 }

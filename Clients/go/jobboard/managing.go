@@ -23,6 +23,7 @@ func (c *Client) changeInto(ctx context.Context, path string, problem error, bod
 	}
 	r := &transport.Request{Method: http.MethodPost, Path: path, Body: body, Key: transport.NewKey(), Answer: answer}
 	r.MayLackRoute = strings.HasSuffix(path, "/restore-steps")
+	r.NeedsFormat7 = strings.HasSuffix(path, "/groups/pause") || strings.HasSuffix(path, "/groups/resume")
 	return c.cluster.Call(ctx, r)
 }
 
@@ -84,8 +85,8 @@ type RestoreOptions struct {
 }
 
 // Restore returns a job from the trash to the board, and resets its count of failures. It fails with [ErrNotTrashed] if the
-// job is not there, and with [ErrDuplicate] if another job has its key by now. Like [Client.Purge], it logs the cluster's
-// warnings about the job's workflow.
+// job is not there, and with [ErrDuplicate] if another job has its key by now or has superseded it. Like [Client.Purge], it
+// logs the cluster's warnings about the job's workflow.
 func (c *Client) Restore(ctx context.Context, uuid string, o RestoreOptions) error {
 	path, err := c.jobPath(uuid)
 	switch {
@@ -118,15 +119,20 @@ type PauseOptions struct {
 
 // Pause stops claims or posts on the board, or those of one job name. Running jobs go on.
 func (c *Client) Pause(ctx context.Context, o PauseOptions) error {
-	body := pauseBody(o.Name, o.Posts, o.Claims || !o.Posts).String("reason", o.Reason)
-	if !o.Until.IsZero() {
-		body = body.String("until", wire.Timestamp(o.Until))
-	}
-	if o.For != 0 {
-		body = body.Int("for_ms", wire.Milliseconds(o.For))
-	}
+	body := withPauseTerms(pauseBody(o.Name, o.Posts, o.Claims || !o.Posts), o.Reason, o.Until, o.For)
 	path, err := c.path()
 	return c.change(ctx, path+"/pause", cmp.Or(err, checkText("a job's name", o.Name), checkUnit("For", o.For)), body.End())
+}
+
+func withPauseTerms(body jsontext.Object, reason string, until time.Time, length time.Duration) jsontext.Object {
+	body = body.String("reason", reason)
+	if !until.IsZero() {
+		body = body.String("until", wire.Timestamp(until))
+	}
+	if length != 0 {
+		body = body.Int("for_ms", wire.Milliseconds(length))
+	}
+	return body
 }
 
 // ResumeOptions says which pause to end. Its zero value ends the board's pause, but not the pauses of single names.

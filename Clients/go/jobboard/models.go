@@ -59,6 +59,12 @@ type JobInfo struct {
 	Schedule     string          `json:"schedule,omitempty"`    // The schedule that has posted it.
 	ScheduledFor time.Time       `json:"scheduled_for"`         // The time of the schedule's run.
 
+	// GroupInherited says that Group is its caller's. That counts for turns, pauses, Running and Rates, but not for the group's
+	// order, its MaxJobs or a fan-in.
+	GroupInherited bool `json:"group_inherited,omitempty"`
+	// Superseded says that a newer job has taken its key, so that it is neither retried nor restored.
+	Superseded bool `json:"superseded,omitempty"`
+
 	Owner string `json:"owner,omitempty"` // The worker that has claimed it.
 	// ClaimedOn is when the current claim began.
 	ClaimedOn time.Time `json:"claimed_on"`
@@ -199,6 +205,8 @@ type Event struct {
 	Board    string    `json:"board"`             // Where it happened.
 	UUID     string    `json:"uuid,omitempty"`    // The job's id. Events of a whole board have none.
 	Name     string    `json:"name,omitempty"`    // The job's name.
+	Group    string    `json:"group,omitempty"`   // The job's group.
+	Tags     []string  `json:"tags,omitempty"`    // The job's tags.
 	Owner    string    `json:"owner,omitempty"`   // The worker whose claim it concerns.
 	Fence    int64     `json:"fence,omitempty"`   // The fence of that claim.
 	Failure  string    `json:"failure,omitempty"` // Why the job was trashed, or it or a step failed; or a signal's name.

@@ -53,6 +53,7 @@ type jobFields struct {
 	After         []string     `json:"after,omitempty"`
 	AfterGroup    string       `json:"after_group,omitempty"`
 	AfterFailed   FailureRule  `json:"after_failed,omitempty"`
+	Inherit       *bool        `json:"inherit,omitempty"`
 	OnTrash       *NewJob      `json:"on_trash,omitempty"`
 	UUID          string       `json:"uuid,omitempty"`
 }
@@ -77,7 +78,11 @@ func (f *jobFields) addTo(o jsontext.Object) jsontext.Object {
 	}
 	o = o.String("key_until", f.KeyUntil).OptionalInt("key_for_ms", f.KeyFor)
 	o = o.String("on_conflict", string(f.OnConflict)).OptionalInt("max_delay_ms", f.MaxDelay)
-	return o.Strings("after", f.After).String("after_group", f.AfterGroup).String("after_failed", string(f.AfterFailed))
+	o = o.Strings("after", f.After).String("after_group", f.AfterGroup).String("after_failed", string(f.AfterFailed))
+	if f.Inherit != nil {
+		o = o.Raw("inherit", jsontext.Must(*f.Inherit))
+	}
+	return o
 }
 
 // Name returns the job's name.

@@ -21,6 +21,8 @@ func fill(v reflect.Value, random *rand.Rand) {
 		v.SetString(sampleTexts[random.IntN(len(sampleTexts))])
 	case reflect.Int, reflect.Int64:
 		v.SetInt(sampleNumbers[random.IntN(len(sampleNumbers))])
+	case reflect.Bool:
+		v.SetBool(random.IntN(2) == 0)
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 		fill(v.Elem(), random)

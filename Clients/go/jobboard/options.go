@@ -21,6 +21,9 @@ const (
 	ConflictRefuse      ConflictRule = "refuse"       // Fail with ErrDuplicate.
 	ConflictReplace     ConflictRule = "replace"      // Replace that job, if it is still waiting.
 	ConflictExtendDelay ConflictRule = "extend_delay" // Give that job the new delay.
+	// ConflictSupersede cancels that job in any state. The new one starts when the old run and its OnTrash job have ended.
+	// It needs a cluster of format 7.
+	ConflictSupersede ConflictRule = "supersede"
 )
 
 // FailureRule is what happens to a job if one that it waits for is trashed.
@@ -58,17 +61,30 @@ func Board(name string) Option { return Option{func(j *NewJob) { j.board = name 
 // UUID sets the job's id. Posting the same job with it again has no effect. Default: a random one.
 func UUID(id string) Option { return set(func(f *jobFields) { f.UUID = strings.ToLower(id) }) }
 
-// WithPriority sets the job's priority. Default: [Normal].
+// WithPriority sets the job's priority. Default: [Normal], and for a child its caller's; see [Inherit].
 func WithPriority(priority Priority) Option { return set(func(f *jobFields) { f.Priority = priority }) }
 
 // WithBook makes the job point to a logbook.
 func WithBook(book Book) Option { return set(func(f *jobFields) { f.Book = &book }) }
 
-// Tags sets up to 8 labels, for filters.
+// Tags sets up to 8 labels, for filters. See also [Inherit].
 func Tags(tags ...string) Option { return set(func(f *jobFields) { f.Tags = slices.Clone(tags) }) }
 
-// Group names the group whose limits apply to the job.
+// Group names the group whose limits apply to the job. See also [Inherit].
 func Group(name string) Option { return set(func(f *jobFields) { f.Group = name }) }
+
+// Inherit sets whether the job takes anything from the job that it comes from. Default: true. A cluster before format 7
+// passes nothing on, and refuses false.
+//
+// A child takes its caller's priority, and on the same board its group, unless it has its own. A child, a follow-up and an
+// [OnTrash] job also add that job's tags to their own, up to 8 in all.
+func Inherit(isOn bool) Option {
+	return set(func(f *jobFields) {
+		if f.Inherit = nil; !isOn {
+			f.Inherit = new(bool)
+		}
+	})
+}
 
 // Traceparent sets the job's W3C trace context, instead of [Config.Traceparent]. With "", the job is in no trace.
 func Traceparent(value string) Option {

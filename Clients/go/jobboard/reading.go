@@ -205,7 +205,7 @@ func (c *Client) Steps(ctx context.Context, uuid string) iter.Seq2[StepInfo, err
 type EventQuery struct {
 	From   string   // The cursor of the last event seen, or "0" for the oldest event that is kept.
 	Kinds  []string // Such as "FAILED".
-	Filter string   // Such as "name^=re failure~timeout".
+	Filter string   // Such as "name^=re failure~timeout" or "group=tenant:7 tag=eu".
 	UUID   string   // Only this job's events.
 }
 

@@ -135,7 +135,7 @@ func (f *form) checkKey(now time.Time) string {
 	rule := cmp.Or(word(f.OnConflict), "same")
 	end := cmp.Or(word(f.KeyUntil), "ended")
 	problem := cmp.Or(
-		checkWord("OnConflict", f.OnConflict, "same", "refuse", "replace", "extend_delay"),
+		checkWord("OnConflict", f.OnConflict, "same", "refuse", "replace", "extend_delay", "supersede"),
 		checkRange("MaxDelay", f.MaxDelay, 0, longestDuration, " ms"),
 		demand(f.MaxDelay == nil || f.Key != nil && (rule == "replace" || rule == "extend_delay"),
 			"MaxDelay needs a Key with ConflictReplace or ConflictExtendDelay"),

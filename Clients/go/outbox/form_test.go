@@ -43,6 +43,7 @@ func samples() []jb.NewJob {
 		{}, with(), nested(127), nested(128), nested(129),
 		mail.Job(letters(256<<10 - 2)), mail.Job(letters(256<<10 - 1)),
 		with(jb.Group("g"), after), with(jb.Group("h"), after), with(jb.Tags("a", "a")), with(jb.After(someID, someID)),
+		with(jb.Inherit(false)),
 		with(jb.Tags(strings.Split("abcdefgh", "")...)), with(jb.Tags(strings.Split("abcdefghi", "")...)),
 		with(jb.After(slices.Repeat([]string{someID}, 64)...)), with(jb.After(slices.Repeat([]string{someID}, 65)...)),
 		with(jb.KeyUntilClaimed()), with(jb.KeyUntilEnded(), jb.UUID(someID)), with(jb.KeyUntilClaimed(), jb.UUID(someID)),
@@ -73,6 +74,7 @@ func samples() []jb.NewJob {
 	}
 	for _, text := range []string{
 		"urgent", "HIGH", "very-low", " Very High", "same", "Refuse", "replace", "extend-delay", "trash", "RUN", "wait",
+		"Supersede",
 	} {
 		conflict := jb.OnConflict(jb.ConflictRule(text))
 		failure := jb.AfterFailed(jb.FailureRule(text))

@@ -106,7 +106,7 @@ func (h holds) scopes(e entry, ids []string, group string, withKey bool) (scopes
 	if group != "" {
 		scopes = append(scopes, scope{board: board, group: group})
 	}
-	if withKey && e.hasRule(jobboard.ConflictReplace) {
+	if withKey && (e.hasRule(jobboard.ConflictReplace) || e.hasRule(jobboard.ConflictSupersede)) {
 		scopes = append(scopes, scope{board: board, key: *e.form.Key})
 	}
 	return scopes

@@ -35,3 +35,13 @@ func TestAHeldRowRestsExactlyAsLongAsItsBlocker(t *testing.T) {
 		t.Error("the rest hasn't ended")
 	}
 }
+
+func TestARowThatSupersedesWaitsForAnOlderOneWithItsKey(t *testing.T) {
+	key := "k"
+	version := form{Key: &key, OnConflict: string(jobboard.ConflictSupersede)}
+	h := holds{}.next("b", nil, time.Unix(0, 0))
+	h.refuse(entry{row: row{id: "1"}, form: version}, jobboard.ErrQuotaExceeded)
+	if _, isHeld := h.blocker(entry{row: row{id: "2"}, form: version}); !isHeld {
+		t.Error("the older row would supersede the newer one")
+	}
+}

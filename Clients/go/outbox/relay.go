@@ -22,8 +22,9 @@ import (
 // and the error names it. Later rows overtake it, even in a fifo group, unless they depend on it.
 //
 // A row with [jobboard.After] stays if it names a job that has not been posted, even a dropped one. A row with
-// [jobboard.AfterGroup] stays as long as a row of that group does. Rows with [jobboard.ConflictReplace] and the same key keep
-// their order while the first is only refused for now or waits for a row, so that old details never overwrite new ones.
+// [jobboard.AfterGroup] stays as long as a row of that group does. Rows with the same key and [jobboard.ConflictReplace] or
+// [jobboard.ConflictSupersede] keep their order while the first is only refused for now or waits for a row, so that old details
+// never overwrite new ones.
 func (o Outbox) Flush(ctx context.Context, db *sql.DB, client *jobboard.Client) (int, error) {
 	if err := o.check(); err != nil {
 		return 0, err

@@ -72,6 +72,7 @@ var mappings = map[string]mapping{
 	"after":            list(jobboard.After),
 	"after_group":      typed(jobboard.AfterGroup),
 	"after_failed":     typed(jobboard.AfterFailed),
+	"inherit":          typed(jobboard.Inherit),
 }
 
 func (keys jobKeys) newJob() (jobboard.NewJob, error) {
