@@ -11,8 +11,9 @@ from jobboard._nodes import TIMEOUT
 
 inherited.reset()
 _ALWAYS = ("_open_whole", "_opens_whole")
-#: Even their short tests start many processes.
-_IN_TURNS = ("BackupTests", "CeleryTests", "FlowTests", "MemberTests", "SecurityTests", "WorldTests")
+#: Even their short tests start many processes, so each of their files runs once in this many turns.
+_TURNS = dict.fromkeys(("BackupTests", "CeleryTests", "FlowTests", "MemberTests", "SecurityTests", "WorldTests"), 4)
+_TURNS["PythonTests"] = 2
 _BUILT = Path(__file__).parents[1] / ".build/debug/jobboard"
 os.environ["JOBBOARD"] = os.environ["JOBBOARD_PROGRAM"] = os.path.abspath(os.environ.get("JOBBOARD") or _BUILT)
 # A busy machine must not cause elections. A killed leader is noticed at once anyway.
@@ -33,9 +34,11 @@ def pytest_collection_modifyitems(config, items):
         # By files, since their tests share nodes. That the releases' clusters open whole is checked on every change.
         long = {item for item in items if item.get_closest_marker("long") and not item.name.endswith(_ALWAYS)}
         chosen = sorted({item.path for item in long})[number - 1 :: count]
-        costly = {item for item in items if item.path.parent.name in _IN_TURNS and item not in long}
-        halved = sorted({item.path for item in costly})[number % 2 :: 2]
-        left_out = {item for item in long if item.path not in chosen} | {item for item in costly if item.path not in halved}
+        left_out = {item for item in long if item.path not in chosen}
+        for turns in set(_TURNS.values()):
+            costly = {item for item in items if _TURNS.get(item.path.parent.name) == turns and item not in long}
+            due = sorted({item.path for item in costly})[number % turns :: turns]
+            left_out |= {item for item in costly if item.path not in due}
         items[:] = [item for item in items if item not in left_out]
 
 

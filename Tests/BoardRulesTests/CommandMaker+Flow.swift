@@ -21,6 +21,45 @@ extension CommandMaker {
         }
     }
 
+    mutating func tenantCommand() -> Command {
+        let pattern = random.pick(Self.patterns)
+        switch random.below(20) {
+        case 0..<3:
+            var shared = GroupPolicy(running: random.pick([nil, nil, 2, 4, 8]), together: true)
+            if random.chance(50) { shared.rates = (0...random.below(2)).map { _ in sharedRate() } }
+            return .flow(board: board(), .setGroup(pattern: pattern, shared, resets: random.chance(70)))
+        case 3..<7: return .flow(board: board(), .deleteSharedLimit(pattern: pattern))
+        case 7:
+            let length = random.chance(70) ? UInt64(random.below(2000)) : nil
+            return .flow(board: board(), .pauseGroup(random.pick(Self.groups), reason: nil, until: nil, milliseconds: length))
+        case 8, 9: return .flow(board: board(), .resumeGroup(random.pick(Self.groups)))
+        default: return versionCommand()
+        }
+    }
+
+    /// All have one period, since the machine forgets the claims that a longer one would count again.
+    private mutating func sharedRate() -> GroupPolicy.Rate {
+        GroupPolicy.Rate(random.pick([2, 5, 60]), per: .seconds(2), burst: random.pick([nil, 2, 5]))
+    }
+
+    /// Posts a newer version of a job, or lets the older one run or fail.
+    private mutating func versionCommand() -> Command {
+        if let job = live.first(where: { $0.key == "versions" }), random.chance(60) {
+            let owner = ClaimCredential(board: job.board, job: job.id, who: job.owner ?? "w1")
+            if job.state == .claimed, job.isSuperseded { return .abandon(owner, delayMilliseconds: nil, failure: "failed") }
+            if job.state == .unclaimed { return .claim(board: job.board, job: job.id, who: "w1", leaseMilliseconds: 2000) }
+        }
+        if let job = trash.first(where: \.isSuperseded), random.chance(25) {
+            return random.chance(30) ? .restore(board: job.board, job: job.id) : .purge(board: job.board, job: job.id)
+        }
+        var job = freshJob()
+        job.name = "a"
+        job.key = "versions"
+        job.keyUntil = .claimed
+        job.onConflict = random.pick([.replace, .replace, .supersede])
+        return .post(board: "y", jobs: [job])
+    }
+
     mutating func addFlow(to job: inout NewJob, on board: String) {
         // Groups compete only within a priority.
         if random.chance(70) { job.priority = .normal }

@@ -67,6 +67,7 @@ struct CommandMaker {
 
     mutating func singleCommand() -> Command {
         if conversations > 0, usesCare(conversations) { return conversationCommand() }
+        if usesCare(7) { return tenantCommand() }
         if format >= .four, random.chance(2) { return unstartedAbandon(credential()) }
         if format >= .six, random.chance(2) { return .workflow(.atMostOnce(credential(), leaseMilliseconds: lease())) }
         if usesWorkflows(22) { return workflowCommand() }
@@ -239,7 +240,8 @@ struct CommandMaker {
             job.key = random.pick(["k1", "k2"])
             if random.chance(20) { job.keyUntil = .claimed }
             if random.chance(20) { job.keyMilliseconds = UInt64(random.below(3000)) }
-            if random.chance(60) { job.onConflict = random.pick(KeyConflict.allCases) }
+            let conflicts = KeyConflict.allCases.filter { $0 != .supersede || format >= .seven }
+            if random.chance(60) { job.onConflict = random.pick(conflicts) }
         }
         if random.chance(3) {
             // Not the other keys, since most of these times are far away or have passed.
@@ -258,6 +260,7 @@ struct CommandMaker {
         if usesFlow(80) { addFlow(to: &job, on: board) }
         if usesResults(10) { job.maxRunMilliseconds = UInt64(random.below(3000)) }
         if usesWorkflows(6) { job.onTrash = hook() }
+        if usesCare(8) { job.inherits = false }
         return job
     }
 }

@@ -137,6 +137,7 @@ import WireFormat
             #expect(try Corpus.holds(SnapshotMaker.workflowState, as: "workflows", of: target))
             #expect(try Corpus.holds(SnapshotMaker.raceState, as: "races", of: target))
             #expect(try Corpus.holds(SnapshotMaker.conversationState, as: "conversations", of: target))
+            #expect(try Corpus.holds(SnapshotMaker.tenantState, as: "tenants", of: target))
         }
     }
 
@@ -183,7 +184,7 @@ import WireFormat
     /// Otherwise the fuzzer would never get past the fingerprint.
     @Test(arguments: [
         SnapshotMaker.state, SnapshotMaker.flowState, SnapshotMaker.resultState, SnapshotMaker.exchangeState,
-        SnapshotMaker.workflowState, SnapshotMaker.raceState, SnapshotMaker.conversationState,
+        SnapshotMaker.workflowState, SnapshotMaker.raceState, SnapshotMaker.conversationState, SnapshotMaker.tenantState,
     ])
     func `a state's last record is corrected`(state: [UInt8]) {
         #expect(StateSealer.sealed(state.dropLast(8) + [UInt8](repeating: 0, count: 8)) == state)

@@ -19,7 +19,7 @@ def collected(*options):
 
 
 @pytest.mark.long
-def test_a_rotation_has_each_long_test_once_and_the_others_at_least_every_second_turn():
+def test_a_rotation_has_each_long_test_once_and_the_others_at_least_every_fourth_turn():
     def tests(markers, *options):
         return set(collected("-m", markers, *options, "Tests/ReleasedTests", "Tests/SecurityTests"))
 
@@ -27,9 +27,9 @@ def test_a_rotation_has_each_long_test_once_and_the_others_at_least_every_second
     rotated = {test for test in long if not re.search(r"test_stored\.py::.*_opens?_whole$", test)}
     turns = [tests("not proof", f"--rotation={number}/4") for number in range(1, 5)]
     assert len(long - rotated) >= 3
-    halved = {test for test in whole - long if "SecurityTests" in test}
-    assert all(each - rotated - halved == whole - rotated - halved and each & rotated for each in turns)
-    assert all(one & halved == halved - other != halved for one, other in (turns[:2], turns[1:3], turns[2:]))
+    costly = {test for test in whole - long if "SecurityTests" in test}
+    assert all(each - rotated - costly == whole - rotated - costly and each & rotated for each in turns)
+    assert sorted(test for each in turns for test in each & costly) == sorted(costly) and all(each & costly for each in turns)
     assert sorted(test for each in turns for test in each & rotated) == sorted(rotated)
     assert max(len(each & rotated) for each in turns) < len(rotated) * 3 / 5
 
@@ -50,12 +50,12 @@ def test_commits_choose_every_slice_and_new_seeds(monkeypatch, tmp_path):
 
     monkeypatch.setitem(sweeps.choice_of.__globals__, "ROOT", tmp_path)
     git("init", "--quiet")
-    for number in range(200):
+    for number in range(300):
         (tmp_path / "file").write_text(str(number))
         git("add", "file")
         git("commit", "--quiet", "--no-gpg-sign", "--message", "change")
-    slices, seeds = zip(*(sweeps.choice_of(f"HEAD~{number}") for number in range(200)), strict=True)
-    assert set(slices) == {(number + 1, sweeps.SLICES) for number in range(sweeps.SLICES)} and len(set(seeds)) == 200
+    slices, seeds = zip(*(sweeps.choice_of(f"HEAD~{number}") for number in range(300)), strict=True)
+    assert set(slices) == {(number + 1, sweeps.SLICES) for number in range(sweeps.SLICES)} and len(set(seeds)) == 300
     git("commit", "--quiet", "--no-gpg-sign", "--amend", "--message", "reworded")
     assert sweeps.choice_of("HEAD") == (slices[0], seeds[0])
 

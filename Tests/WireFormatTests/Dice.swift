@@ -87,7 +87,8 @@ struct Dice: RandomNumberGenerator {
         JobEvent(
             position: number(), kind: JobEvent.Kind(rawValue: UInt8(below(20))), time: time(), board: text(),
             job: maybe { $0.jobID() }, name: maybe { $0.text() }, owner: maybe { $0.text() }, fence: maybe { $0.number() },
-            failure: maybe { $0.text() }, flow: maybe { $0.flow() }, previous: maybe { $0.number() }, bulk: maybe { $0.number() })
+            failure: maybe { $0.text() }, flow: maybe { $0.flow() }, previous: maybe { $0.number() }, bulk: maybe { $0.number() },
+            group: maybe { $0.text() }, tags: list { $0.text() })
     }
 
     mutating func error() -> JobboardError {
@@ -126,7 +127,8 @@ struct Dice: RandomNumberGenerator {
             .state(JobStates(list { $0.state() })), .board(text()), .name(text()), .namePrefix(text()), .owner(text()),
             .tag(text()), .tag(text()), .priority(JobPriorities(list { $0.priority() })), .failures(atLeast: number()),
             .claims(atLeast: number()), .age(atLeastMilliseconds: number()), .position(atMost: number()),
-            .failure(containing: text()), .failure(containing: text()), .key(text()),
+            .failure(containing: text()), .failure(containing: text()), .key(text()), .posted(withinMilliseconds: number()),
+            .finished(withinMilliseconds: number()), .finishedAgo(atLeastMilliseconds: number()),
         ]
         return JobFilter(terms.filter { _ in coin() })
     }

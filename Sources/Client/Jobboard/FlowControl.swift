@@ -28,23 +28,55 @@ public struct FlowControl: Sendable {
 
     // MARK: Groups
 
-    /// Sets the limits of each group that a pattern matches. A lower limit takes effect as claims end.
+    /// Sets the limits of each group that a pattern matches, or with `together`, of all of them in sum. A lower limit takes
+    /// effect as claims end.
     /// - Parameters:
     ///   - policy: what is nil stays as it is.
     ///   - pattern: a group's name, or a prefix followed by `*`.
     ///   - resets: true if what is nil is removed from the policy.
-    /// - Throws: `invalid_argument`, `overloaded`.
+    /// - Throws: `invalid_argument`, also if a policy without an `order` would take `fifo` from a group; `overloaded`.
     public func setPolicy(_ policy: GroupPolicy, for pattern: String, resets: Bool = false) async throws(JobboardError) {
         _ = try await write(.setGroup(pattern: pattern, policy, resets: resets))
     }
 
-    /// Deletes the policy with exactly this pattern. Jobs are not affected.
+    /// Deletes the policy with exactly this pattern, or with `together`, its shared limit. Jobs are not affected.
     /// - Throws: `not_found`.
-    public func deletePolicy(for pattern: String) async throws(JobboardError) {
-        _ = try await write(.deleteGroup(pattern: pattern))
+    public func deletePolicy(for pattern: String, together: Bool = false) async throws(JobboardError) {
+        _ = try await write(together ? .deleteSharedLimit(pattern: pattern) : .deleteGroup(pattern: pattern))
     }
 
-    /// The board's policies, and a page of the groups that match a pattern. An exact name is answered even if it has no jobs.
+    /// All policies of the board by pattern, and then its shared limits.
+    public func policies() async throws(JobboardError) -> [GroupRule] {
+        let first = try await groups(limit: 1)
+        guard first.ruleCount > first.rules.count else { return first.rules }
+        guard case .groups(let all) = try await read(.policies) else { throw .unexpectedResponse }
+        return all.rules
+    }
+
+    /// Stops the claims of one group, which needn't have jobs yet. Posts and running jobs go on. It replaces an earlier pause.
+    /// - Parameters:
+    ///   - until: when the pause ends by itself.
+    ///   - length: how long it lasts; not together with `until`.
+    /// - Throws: `invalid_argument`, `overloaded`; `unsupported` before format 7.
+    public func pauseGroup(
+        _ name: String, reason: String? = nil, until: JobTimestamp? = nil, for length: Duration? = nil
+    ) async throws(JobboardError) {
+        _ = try await write(.pauseGroup(name, reason: reason, until: until, milliseconds: length?.clampedMilliseconds))
+    }
+
+    /// Ends a group's pause, if it has one.
+    public func resumeGroup(_ name: String) async throws(JobboardError) { _ = try await write(.resumeGroup(name)) }
+
+    /// A group with its counts and its policy, even if it has no jobs.
+    /// - Throws: `invalid_argument`.
+    public func group(_ name: String) async throws(JobboardError) -> GroupStatus {
+        guard GroupRule.prefix(of: name) == nil, let group = try await groups(matching: name, limit: 1).groups.first else {
+            throw JobboardError(.invalidArgument, "'\(name)' is a pattern, and not the name of a group")
+        }
+        return group
+    }
+
+    /// A page of the groups that match a pattern, and the board's policies. An exact name is answered even if it has no jobs.
     /// - Parameters:
     ///   - pattern: a group's name, or a prefix followed by `*`.
     ///   - limit: at most 1,000.

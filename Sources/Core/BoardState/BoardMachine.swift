@@ -27,6 +27,8 @@ package struct BoardMachine: Sendable {
     /// The slots of the jobs that hold a key while they are on the board.
     var keys = SplitDictionary<BoardKey, Slot>()
     var timedKeys = TimedKeys()
+    /// By key, the jobs that may run although they don't hold it; see `mayRunWithoutKey`.
+    var formerHolders = SplitDictionary<BoardKey, NamedJobs>()
     /// Five lanes for each board, one for each priority; see `lane(of:)`.
     var lanes = Pages<Lane>()
     var timers = SortedPages<Timer>()
@@ -56,6 +58,8 @@ package struct BoardMachine: Sendable {
     package private(set) var format = DataFormat.one
     /// Events up to here happened under the rules of format 1 or 2.
     var lastPositionOfOldFormats: UInt64 = 0
+    /// The jobs up to here were posted before format 7, and pass nothing on.
+    var lastPositionWithoutHeirs: UInt64 = 0
     var calls = CallIndex()
     var ranked = RankedJobs()
     var setAside = SortedPages<SetAsideJob>()
@@ -95,6 +99,7 @@ package struct BoardMachine: Sendable {
         guard lastPosition > 0 else { return }
         if format.has(.purgeLedger), !old.has(.purgeLedger) { purges.start = lastPosition + 1 }
         if format.has(.ranks), !old.has(.ranks) { rankFamilies() }
+        if format.has(.inheritance), !old.has(.inheritance) { lastPositionWithoutHeirs = lastPosition }
     }
 
     var hasDeferredWork: Bool { !deferred.isEmpty }
@@ -191,10 +196,12 @@ package struct BoardMachine: Sendable {
         lastPosition += 1
         let previous = slots[slot].lastEvent
         slots[slot].lastEvent = lastPosition
+        let labels = format.has(.labelledEvents) ? slots[slot].rare : nil
         events.append(
             JobEvent(
                 position: lastPosition, kind: kind, time: now, board: boardName(of: slot), job: slots[slot].id,
                 name: slots.name(of: slot), owner: owner, fence: fence, failure: failure,
-                previous: previous == 0 ? nil : previous))
+                previous: previous == 0 ? nil : previous, group: labels?.values.extras?.values.group,
+                tags: labels?.values.tags ?? []))
     }
 }

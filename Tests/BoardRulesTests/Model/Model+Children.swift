@@ -27,7 +27,12 @@ extension Model {
             try require(callers < limits.callers, else: .quotaExceeded)
             note(.joinedChild)
         }
-        for (call, step) in zip(fresh, steps) {
+        for job in steps.map(\.job) where job.onConflict == .supersede {
+            let old = job.key.flatMap { holder(of: $0, on: board) }
+            try require(!lineage.contains { $0 === old }, else: .invalidArgument)
+        }
+        for (call, var step) in zip(fresh, steps) {
+            step.caller = item
             if step.action == .insert, case .child(_, let isDetached) = call.action {
                 let above = lineage.filter { $0.board === board && $0.group != nil && $0.group == step.item.group }
                 step.item.run.depth = above.map { $0.run.depth + 1 }.max() ?? 0
@@ -119,6 +124,7 @@ extension Model {
             job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + UInt64(limits.windUpMilliseconds) }
         }
         let hook = Item(job, on: item.board, at: now)
+        hook.isGroupInherited = item.isSuperseded && job.group.map { policy(of: $0, on: item.board).order } == .fifo
         _ = carryOut(Step(action: .insert, item: hook, job: job), poster: item)
         hook.position = posted?.position ?? position
         item.run.hookJob = hook.id

@@ -7,7 +7,8 @@ extension Model {
 
     /// The jobs that a claim can get now.
     func claimable(on board: Board) -> [Item] {
-        let ungrouped = board.items.filter { $0.group == nil && $0.isReady }
+        let isOpen = sharedLimitsReached(for: nil, on: board).isEmpty
+        let ungrouped = board.items.filter { isOpen && $0.group == nil && $0.isReady }
         return (ungrouped + board.groups.flatMap { offered(by: $0) }).filter { item in
             guard board.stops(.claims, item.name) else { return true }
             note(.pausedNameInGroup, if: item.group != nil && !board.stops(.claims, nil))
@@ -57,7 +58,8 @@ extension Model {
         let ranked = fitting.map { item in
             let turn = turn(of: item)
             let line = lineOrder(of: item)
-            return (item: item, rank: (item.priority, turn.pass, turn.serial, byRank ? line.0 : 0, line.1))
+            let isFIFO = item.group.map { policy(of: $0, on: item.board).order } == .fifo
+            return (item: item, rank: (item.priority, turn.pass, turn.serial, byRank || isFIFO ? line.0 : 0, line.1))
         }
         guard let first = ranked.min(by: { $0.rank < $1.rank })?.item else { return nil }
         let overtakes = fitting.contains {
@@ -134,16 +136,16 @@ extension Model {
             }
             wait = wait ?? backoff(item, after: counted)
         }
-        if !isByOwner, item.run.hook != nil || item.run.caller != nil { noteCancelledRun(of: item) }
+        if !isByOwner, item.run.hook != nil || item.run.caller != nil || item.isSuperseded { noteCancelledRun(of: item) }
         if failure == nil, item.turn != nil, format >= .three { item.keepsTurn = true }
         emit(failure == nil ? .abandoned : .failed, item)
         putBack(item, after: wait ?? 0, isRetry: failure != nil)
-        expireIfOverdue(item)
+        if failure == nil || !trashIfSuperseded(item) { expireIfOverdue(item) }
     }
 
     /// The claim is taken away from its owner.
     func release(_ item: Item) {
-        if item.run.hook != nil || item.run.caller != nil { noteCancelledRun(of: item) }
+        if item.run.hook != nil || item.run.caller != nil || item.isSuperseded { noteCancelledRun(of: item) }
         emit(.abandoned, item)
         putBack(item, after: 0, isRetry: false)
         expireIfOverdue(item)
@@ -165,7 +167,8 @@ extension Model {
         let counted = item.lostClaims - (item.new.maxLostClaims == nil ? item.run.fifth.countsAtLastStep.lostClaims : 0)
         putBack(item, after: backoff(item, after: counted), isRetry: true)
         let most = item.new.maxLostClaims ?? 16
-        if most > 0, counted >= most { trash(item, because: "claims lost") } else { expireIfOverdue(item) }
+        if most > 0, counted >= most { return trash(item, because: "claims lost") }
+        if !trashIfSuperseded(item) { expireIfOverdue(item) }
     }
 
     private func putBack(_ item: Item, after wait: Int64, isRetry: Bool) {
@@ -226,6 +229,7 @@ extension Model {
         tellCallers(of: item)
         for step in steps { _ = carryOut(step, poster: item) }
         endOutput(of: item, successor: passOnSignals(of: old, from: item))
+        wakeNewerVersion(after: item)
     }
 
     // MARK: Sessions

@@ -29,7 +29,8 @@ extension Model {
             // its ready jobs, and a closed one with none.
             let open = Set(claimable.filter { $0.board === board }.compactMap(\.group))
             let ready = board.stops(.claims, nil) ? [] : board.items.filter(\.isReady)
-            let least = ready.count { $0.group == nil } + open.count
+            let alone = ready.count { $0.group == nil } + open.count
+            let least = board.sharedLimits.isEmpty ? alone : min(1, claimable.count { $0.board === board })
             let most = ready.count { $0.group.map(open.contains) ?? true }
             let count = machine.claimableCount(board: board.name)
             try ModelDifference.check("the claimable jobs on \(board.name)", count, min(max(count, least), most))
@@ -80,6 +81,7 @@ extension Model {
         try check("the progress", [job.progress, job.lastProgress], [item.progress, item.lastProgress])
         try check("the expiry", job.expiresOn?.milliseconds, item.expiresAt)
         try check("the groups", [job.group, job.afterGroup], [item.group, item.awaitedGroup])
+        try check("the marks", [job.isGroupInherited, job.isSuperseded], [item.isGroupInherited, item.isSuperseded])
         try check("the schedule", job.schedule, item.schedule)
         try check("the dependencies", job.after, item.dependencies.compactMap { $0.job?.id })
         try check("the checkpoint", job.checkpoint, item.checkpoint)
@@ -93,7 +95,7 @@ extension Model {
         try check("the delay", max(job.notBefore?.milliseconds ?? now, now), item.delayedUntil ?? now)
         let given = Explainer(machine).explain(item.id, on: item.board.name)?.reasons ?? []
         // `ObstacleTests` has the reasons that are about other jobs.
-        let kinds = Set(given.map { [.backoff, .cancelledRun].contains($0.kind) ? .delayed : $0.kind })
+        let kinds = Set(given.map { [.backoff, .cancelledRun, .olderVersion].contains($0.kind) ? .delayed : $0.kind })
         try check(
             "the reasons to wait", kinds.subtracting([.descendantFailing, .descendantUnclaimed, .cycle]), reasons(toWait: item))
     }
@@ -125,7 +127,10 @@ extension Model {
 
     private func compareGroups(on board: Board, with machine: BoardMachine) throws {
         let page = machine.groups(on: board.name, matching: "*", from: "", limit: 100)
-        let policies = Dictionary(uniqueKeysWithValues: page.rules.map { ($0.pattern, $0.policy) })
+        let rules = machine.policies(on: board.name).rules
+        let policies = Dictionary(uniqueKeysWithValues: rules.filter { !$0.policy.together }.map { ($0.pattern, $0.policy) })
+        let shared = Dictionary(uniqueKeysWithValues: rules.filter(\.policy.together).map { ($0.pattern, $0.policy) })
+        try ModelDifference.check("the shared limits of \(board.name)", shared, board.sharedLimits.mapValues(\.policy))
         let groups = board.groups.sorted { $0.name < $1.name }
         try ModelDifference.check("the policies of \(board.name)", policies, board.policies)
         try ModelDifference.check("the groups of \(board.name)", page.groups.map(\.name), groups.map(\.name))

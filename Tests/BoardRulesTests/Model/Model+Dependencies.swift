@@ -41,8 +41,8 @@ extension Model {
             if job.state == .trashed { return job.goneAs == nil ? .trashed(1) : .purged }
             return job.state == .complete ? .complete : .pending
         }
-        if board.items.contains(where: { $0.group == dependency.group && $0.isOnBoard }) { return .pending }
-        let trashed = board.items.count { $0.group == dependency.group }
+        if board.items.contains(where: { $0.ownGroup == dependency.group && $0.isOnBoard }) { return .pending }
+        let trashed = board.items.count { $0.ownGroup == dependency.group }
         return trashed > 0 ? .trashed(trashed) : .complete
     }
 
@@ -111,7 +111,7 @@ extension Model {
     private func waitsForTrash(_ item: Item) -> Bool {
         item.dependencies.contains { dependency in
             if let job = dependency.job { return job.state == .trashed }
-            return item.board.items.contains { $0.group == dependency.group && $0.state == .trashed }
+            return item.board.items.contains { $0.ownGroup == dependency.group && $0.state == .trashed }
         }
     }
 
@@ -142,6 +142,6 @@ extension Model.Item {
     var awaitedGroup: String? { dependencies.last?.group }
 
     fileprivate func waits(for other: Model.Item) -> Bool {
-        dependencies.contains { $0.job === other || $0.group != nil && $0.group == other.group }
+        dependencies.contains { $0.job === other || $0.group != nil && $0.group == other.ownGroup }
     }
 }

@@ -119,7 +119,8 @@ extension Model {
         let ranked = board.items.filter { $0.isReady && $0.priority == priority && $0.run.fifth.rank >= want.minRank }
         let inOrder = ranked.sorted { lineOrder(of: $0) < lineOrder(of: $1) }
         let candidates =
-            inOrder.filter { $0.group == nil } + inOrder.compactMap { item in group(of: item).map { head(of: $0) ?? item } }
+            inOrder.filter { $0.group == nil }
+            + inOrder.compactMap { item in group(of: item).map { item.isGroupInherited ? item : head(of: $0) ?? item } }
         let claimable = claimable(on: board)
         return candidates.first { item in
             claimable.contains { $0 === item } && want.asks(for: item.name)
@@ -186,6 +187,7 @@ extension Model {
                 reschedule(hook, of: job)
             }
         }
+        wakeNewerVersion(after: item)
     }
 
     func isBeforeStart(_ hook: Item) -> Bool {

@@ -69,6 +69,7 @@ extension Model {
         move(item, to: .trashed)
         record(.trashed, of: item)
         endWorkflow(of: item)
+        wakeNewerVersion(after: item)
         guard let keeps = item.board.settings.trashedMilliseconds, item.board.nextSweep == nil else { return }
         item.board.nextSweep = now + Int64(keeps)
     }
@@ -89,6 +90,7 @@ extension Model {
     func restorable(_ id: JobID, on board: String, hasReset: Bool = false) throws -> Item {
         let item = try find(id, on: board)
         try require(item.state == .trashed, else: .notTrashed)
+        try require(!item.isSuperseded, else: .duplicate, by: .supersededStays)
         try require(hasReset || !item.run.needsReset, else: .invalidArgument, by: .restoreNeedsReset)
         try require(canHaveKeyAgain(item), else: .duplicate)
         return item
@@ -97,6 +99,7 @@ extension Model {
     func canRestore(_ item: Item) -> Bool { !item.run.needsReset && canHaveKeyAgain(item) }
 
     func canHaveKeyAgain(_ item: Item) -> Bool {
+        guard !item.isSuperseded else { return false }
         guard let key = item.new.key, !item.new.hasTimedKey else { return true }
         return holder(of: key, on: item.board) == nil
     }

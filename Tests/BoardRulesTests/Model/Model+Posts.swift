@@ -11,6 +11,7 @@ extension Model {
         /// The job that is posted, or the one that is there in its place.
         var item: Item
         var job: NewJob
+        var caller: Item?
     }
 
     func post(_ jobs: [NewJob], on board: Board) throws -> [Answer] {
@@ -29,8 +30,10 @@ extension Model {
             } else if let old = board.item(job.id) {
                 try require(old !== consumed && haveSameContent(old.new, job), else: .duplicate)
                 steps.append(Step(action: .nothing, item: old, job: job))
-            } else if let holder = try holder(ofKeyOf: job, on: board, after: steps, consumed: consumed) {
-                steps.append(try resolve(job, against: holder))
+            } else if let holder = try holder(ofKeyOf: job, on: board, after: steps, consumed: consumed),
+                let step = try resolve(job, against: holder)
+            {
+                steps.append(step)
             } else {
                 steps.append(Step(action: .insert, item: Item(job, on: board, at: now), job: job))
             }
@@ -55,7 +58,7 @@ extension Model {
             note(.replacesFailedJob, if: item.failures > 0)
             rearrange(item, delayedUntil: start(of: job, like: item)) {
                 item.details = job.details
-                item.priority = job.priority
+                item.priority = priority(of: job, calledBy: step.caller)
                 guard format >= .two else { return }
                 item.failures = 0
                 item.lostClaims = 0
@@ -85,6 +88,9 @@ extension Model {
     }
 
     private func insert(_ item: Item, poster: Item?) {
+        if let ancestor = poster ?? item.run.caller { inherit(item, from: ancestor, isChild: poster == nil) }
+        supersedeVersions(before: item)
+        item.passesOn = format >= .seven
         emit(.posted, item)
         item.position = position
         item.expiresAt = expiry(of: item.new)
@@ -139,16 +145,19 @@ extension Model {
     /// The same for a job of a post, in which earlier jobs take keys too.
     private func holder(ofKeyOf job: NewJob, on board: Board, after steps: [Step], consumed: Item?) throws -> Item? {
         guard let key = job.key else { return nil }
-        if let holder = holder(of: key, on: board, consumed: consumed) { return holder }
+        let last = steps.last { $0.action == .insert && $0.job.key == key }
+        let holder = last == nil ? holder(of: key, on: board, consumed: consumed) : nil
+        if let holder, job.onConflict != .supersede || !fits(job, holder) { return holder }
         if case .time(let end) = job.keyUntil { try require(end.milliseconds > now, else: .invalidArgument) }
-        guard let earlier = steps.first(where: { $0.action == .insert && $0.job.key == key }) else { return nil }
+        guard let earlier = last else { return nil }
         note(.keyTwiceInPost, if: job.onConflict == .replace || job.onConflict == .extendDelay)
         try require(format >= .two || job.onConflict == .same, else: .duplicate)
         return earlier.item
     }
 
-    private func resolve(_ job: NewJob, against holder: Item) throws -> Step {
+    private func resolve(_ job: NewJob, against holder: Item) throws -> Step? {
         try require(fits(job, holder), else: .duplicate, by: .keyOfOtherName)
+        if job.onConflict == .supersede { return nil }
         if job.onConflict == .same { return Step(action: .nothing, item: holder, job: job) }
         try require(job.onConflict != .refuse && holder.state == .unclaimed, else: .duplicate)
         try require(!holder.run.hasWaited, else: .duplicate, by: .keyOfWorkflow)
@@ -183,7 +192,7 @@ extension Model {
             }
             jobs.append(item)
             guard let group = item.group, let most = policy(of: group, on: board).maxJobs else { continue }
-            let count = jobs.count { $0.group == group }
+            let count = jobs.count { $0.ownGroup == group }
             let levels = callers.count { $0.group == group && $0.state != .complete }
             try require(fits(count, most, levels: levels), else: .quotaExceeded, by: quota(.groupQuota))
         }

@@ -49,7 +49,10 @@ extension Model {
             item.parents?.batch = Parts(series: awaited, start: awaited.start, isUncertain: awaited.isUncertain)
             if item.awaitedGroup == nil { endBatch(of: item) }
         }
-        guard let group = item.group else { return }
+        if item.isGroupInherited, let group = item.group, !item.board.groups.contains(where: { $0.name == group }) {
+            item.board.series[group] = item.board.series[group] ?? Series(isUncertain: false)
+        }
+        guard let group = item.ownGroup else { return }
         let own = series(of: group, on: item.board) ?? Series(isUncertain: false)
         note(.nextBatch, if: own.isClosed)
         if own.isClosed {

@@ -25,7 +25,8 @@ extension Model {
         // From format 5 on.
         case withdrawn, childLetGo, continued, hookHeldBack, recordedLate, handledFailureStays, onlyRanked
         // From format 7 on.
-        case keyOfOtherName, cancelledJobStays
+        case keyOfOtherName, cancelledJobStays, sharedLimit, sharedRate, pausedGroup, unstatedOrder, inheritedGroup
+        case inheritedPassesFIFO, supersededAtOnce, waitsForOlderVersion, olderVersionFails, supersededStays
         // Those of conversations, which have runs of their own.
         case repeatedValues, gap, voidByRun, tooManyTopics, marked, noRoomForMark, voidByFailure, voidByClaim, voidByRestore
         case jobOverBudget, allOverBudget, outputGivenUp, outputPurged, startedBySignal, postToKeyHolder, signalsReturned,

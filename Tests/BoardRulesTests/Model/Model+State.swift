@@ -19,6 +19,7 @@ extension Model {
         var nextSweep: Int64?
         /// By pattern.
         var policies: [String: GroupPolicy] = [:]
+        var sharedLimits: [String: SharedLimit] = [:]
         var groups: [Group] = []
         var turns = Turns()
         var schedules: [String: Timetable] = [:]
@@ -29,7 +30,8 @@ extension Model {
 
         var exists: Bool {
             !(items.isEmpty && complete.isEmpty && timedKeys.isEmpty && pauses.isEmpty && policies.isEmpty)
-                || !schedules.isEmpty || settings != BoardSettings()
+                || !schedules.isEmpty || settings != BoardSettings() || !sharedLimits.isEmpty
+                || groups.contains(where: \.isPaused)
         }
 
         func item(_ id: JobID) -> Item? { items.first { $0.id == id } ?? complete.first { $0.id == id } }
@@ -59,7 +61,14 @@ extension Model {
         let new: NewJob
         let id: JobID
         let name: String
-        let group: String?
+        var group: String?
+        var isGroupInherited = false
+        /// It was posted in format 7.
+        var passesOn = false
+        var isSuperseded = false
+        /// The superseded jobs that it may have to wait for, and the end of the delay that only stands for them.
+        var olderVersions: [Item] = []
+        var nextCheck: Int64?
         unowned let board: Board
         let postedAt: Int64
         var position: UInt64 = 0
@@ -125,6 +134,7 @@ extension Model {
             run.hook = new.onTrash
         }
 
+        var ownGroup: String? { isGroupInherited ? nil : group }
         var isOnBoard: Bool { state == .unclaimed || state == .claimed }
         /// Only a pause or its group can hold it back.
         var isReady: Bool {

@@ -173,6 +173,10 @@ final class Model {
         case .flow(let name, .setGroup(let pattern, let policy, let resets)):
             try setPolicy(policy, for: pattern, on: board(name), resets: resets)
         case .flow(let name, .deleteGroup(let pattern)): try deletePolicy(for: pattern, on: board(name))
+        case .flow(let name, .deleteSharedLimit(let pattern)): try setSharedLimit(nil, for: pattern, on: board(name))
+        case .flow(let name, .pauseGroup(let group, _, let until, let length)):
+            try pauseGroup(group, on: board(name), until: length.map { now + Int64($0) } ?? until?.milliseconds ?? .max)
+        case .flow(let name, .resumeGroup(let group)): resumeGroup(group, on: board(name))
         case .revive(let name, let id):
             let item = try restorable(id, on: name)
             restore(item)
@@ -216,6 +220,10 @@ final class Model {
             }
             for pause in board.pauses where pause.until <= now {
                 due.append(((pause.until, 3, 0), { self.lift(pause.flow, of: pause.name, on: board) }))
+            }
+            for group in board.groups {
+                guard let end = group.pausedUntil, end <= now else { continue }
+                due.append(((end, 4, 1 << 62 + group.serial), { self.resumeGroup(group.name, on: board) }))
             }
             if let start = board.nextSweep, start <= now { due.append(((start, 4, 0), { self.sweep(board) })) }
         }

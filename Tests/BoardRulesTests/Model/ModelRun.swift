@@ -34,6 +34,7 @@ struct ModelRun {
         limits.bulkOperations = 3
         limits.endedBulkOperations = 2
         limits.groupRules = 4
+        limits.sharedGroupLimits = 3
         if seed % 3 > 0 { limits.namesAtOnce = Int(seed % 4) }
         if seed % 2 == 1 {
             limits.dependantsPerBlock = 2

@@ -22,7 +22,7 @@ import Testing
             if rank > 0 { ranked.list(slots[slot], in: slot, isReady: true) }
             if let group {
                 groups.assign(job: slot, named: name, to: group)
-                groups.move(job: slot, inLineAt: number, from: nil, to: .unclaimed)
+                groups.move(job: slot, inLineAt: number, isInherited: false, from: nil, to: .unclaimed)
             } else {
                 ready.insert(OrderedJob(position: slots[slot].place, slot: slot))
             }

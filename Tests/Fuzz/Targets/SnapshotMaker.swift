@@ -28,6 +28,9 @@ package enum SnapshotMaker {
     /// A state with output of each kind, a mark, requests, an unread signal, a failed step and a successor.
     package static let conversationState = applying(conversationBlocks, in: .seven, events: 1)
 
+    /// A state with a shared limit, a paused group, an inherited group and a job that waits for an older version.
+    package static let tenantState = applying(tenantBlocks, in: .seven, events: 1)
+
     private static func applying(_ blocks: [[SessionCommand]], in format: DataFormat, events: Int = rememberedEvents) -> [UInt8] {
         var state = AppliedState(rememberedEvents: events)
         var configuration = Configuration(voters: [NodeID(1), NodeID(2), NodeID(3)])
@@ -189,6 +192,22 @@ package enum SnapshotMaker {
             SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .planArchive(.finished, plan)), purge,
         ])
         return blocks
+    }()
+
+    private static let tenantBlocks: [[SessionCommand]] = {
+        var jobs = (1...3).map { NewJob(id: id($0), name: "n") }
+        jobs[0].group = "a"
+        jobs[0].tags = ["t"]
+        jobs[0].key = "k"
+        jobs[2].key = "k"
+        jobs[2].onConflict = .supersede
+        let shared = GroupPolicy(running: 2, rates: [.init(5, per: .seconds(1))], together: true)
+        let call = StepRequest(ClaimCredential(board: "b", job: id(1), who: "w"), steps: [NewStep("c", .child(jobs[1]))])
+        return inTurn([
+            .flow(board: "b", .setGroup(pattern: "a*", shared, resets: false)), .post(board: "b", jobs: [jobs[0]]),
+            .claimNext(ClaimNext(board: "b", who: "w")), .workflow(.record(call)), .post(board: "b", jobs: [jobs[2]]),
+            .flow(board: "b", .pauseGroup("p", reason: "r", until: nil, milliseconds: 9000)),
+        ])
     }()
 
     private static let conversationBlocks: [[SessionCommand]] = {

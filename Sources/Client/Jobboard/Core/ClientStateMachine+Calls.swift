@@ -194,7 +194,7 @@ extension ClientStateMachine {
         let wait = min(call.waitUntil.left(at: now), configuration.waitSlice)
         guard var request = request(call, number, to: term, wait: wait, now: now) else { return }
         if case .ready(_, let health) = state, !health.knowsFormatSeven, case .write(var numbered, let sending) = request {
-            numbered.command = numbered.command.withoutExplicitSame
+            numbered.command = numbered.command.inFormatSix
             request = .write(numbered, sending)
         }
         call.phase = .onWire(since: now, wait: wait)

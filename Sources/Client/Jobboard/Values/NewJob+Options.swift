@@ -13,7 +13,7 @@ extension NewJob {
     ///   - details: the input of the job; stored as JSON of at most 1 MiB.
     ///   - id: the job's identity; nil for a random one. Give your own to make the post safe to repeat: a second post with the
     ///     same id and content has no effect.
-    ///   - priority: jobs of higher priority are claimed first.
+    ///   - priority: jobs of higher priority are claimed first; nil for `normal`, or in a child, for its caller's.
     ///   - book: a reference to a logbook; the board keeps it and never opens the book.
     ///   - key: at most one job on the board has this key; while it holds the key, posting another has no effect.
     ///   - notBefore: the job can't be claimed before this time.
@@ -25,12 +25,12 @@ extension NewJob {
     ///   - tags: labels to find the job by, at most 8.
     /// - Throws: `invalid_argument` if the details can't be encoded.
     public init(
-        _ name: String, details: some Encodable, id: JobID? = nil, priority: JobPriority = .normal, book: JobBook? = nil,
+        _ name: String, details: some Encodable, id: JobID? = nil, priority: JobPriority? = nil, book: JobBook? = nil,
         key: String? = nil, notBefore: JobTimestamp? = nil, delay: Duration? = nil, expiresAfter: Duration? = nil,
         lease: Duration? = nil, maxFailures: Int? = nil, maxLostClaims: Int? = nil, tags: [String] = []
     ) throws(JobboardError) {
-        self.init(
-            id: id, name: name, details: try JSONCoding.encode(details, what: "the details of '\(name)'"), priority: priority)
+        self.init(id: id, name: name, details: try JSONCoding.encode(details, what: "the details of '\(name)'"))
+        if let priority { self.priority = priority }
         self.book = book
         self.key = key
         if key == nil, let own = (details as? any KeyedDetails)?.jobKey, !own.isEmpty { self.key = own }

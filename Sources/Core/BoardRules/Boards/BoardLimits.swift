@@ -122,7 +122,11 @@ package struct BoardLimits: Sendable, Equatable {
     /// The number of groups that all boards share; see `BoardMachine.hasShare`.
     package var groups = 1 << 18
     /// The maximum number of group policies on one board.
-    package var groupRules = 64
+    package var groupRules = 16_384
+    /// The same before format 7, and the most that a page of groups lists.
+    package var listedGroupRules: Int { min(groupRules, 64) }
+    /// The maximum number of shared limits on one board. A claim looks at each.
+    package var sharedGroupLimits = 64
     package var schedules = 10_000
     /// The maximum number of jobs that one job waits for.
     package var dependencies = 64

@@ -166,7 +166,7 @@ extension CommandFacts {
             fixedGrowth: result == nil && followUps.isEmpty
                 ? 0
                 : StateCost.rareFields + FollowUps.bytes(of: followUps.count)
-                    + followUps.count * (StateCost.extras + StateCost.parent))
+                    + followUps.count * (StateCost.extras + StateCost.parent + StateCost.inheritance))
         if followUps.isEmpty { onlyAddsResult = true } else { answer = .consumed(followUps.count) }
     }
 
@@ -219,7 +219,9 @@ extension NewJob {
 
     /// The most bytes that the job's key and group add to the state, apart from the job.
     fileprivate var indexGrowth: Int {
-        let key = hasTimedKey ? StateCost.timedKey + (key?.utf8.count ?? 0) : 0
+        var key = hasTimedKey ? StateCost.timedKey + (self.key?.utf8.count ?? 0) : 0
+        // The job notes the older version, which goes to the trash with a mark and a cancelled run.
+        if onConflict.makesVersions { key += 2 * StateCost.extras + StateCost.trashing + StateCost.workflow + StateCost.parent }
         guard let values = extras?.values else { return key }
         return key + (values.group.map { StateCost.group + StateCost.batch + StateCost.part + 2 * $0.utf8.count } ?? 0)
             + JobParents.cost(jobs: values.after.count, group: values.afterGroup)

@@ -53,6 +53,18 @@ package final class StoredRefusal: Sendable {
         case otherRequest = 29
         /// The key.
         case keyOfEndedJob = 30
+        /// The job's id, and the pattern.
+        case atSharedLimit = 31
+        /// The job's id, and its group.
+        case groupPaused = 32
+        /// The pattern of a policy without an order, and that of the `fifo` one.
+        case dropsOrder = 33
+        /// The board, and the limit.
+        case tooManySharedLimits = 34
+        /// The board, and the pattern.
+        case noSharedLimit = 35
+        /// The job's id.
+        case superseded = 36
     }
 
     package static let maxValues = 4
@@ -145,6 +157,21 @@ package final class StoredRefusal: Sendable {
             case .keyOfEndedJob:
                 JobboardError(
                     .duplicate, "a job that has ended holds the key '\(value(0))' until its key_until, and takes no signals")
+            case .atSharedLimit:
+                JobboardError(
+                    .unclaimable, "job \(value(0)) must wait for the shared limit of groups '\(value(1))'", reason: .limited)
+            case .groupPaused:
+                JobboardError(.unclaimable, "job \(value(0)) must wait: group \(value(1)) is paused", reason: .paused)
+            case .dropsOrder:
+                JobboardError(
+                    .invalidArgument,
+                    "the policy for '\(value(0))' would take the order fifo of '\(value(1))' from its groups; "
+                        + "give it an order, fifo or ready")
+            case .tooManySharedLimits:
+                JobboardError(.invalidArgument, "board \(value(0)) can have at most \(value(1)) shared limits; delete one first")
+            case .noSharedLimit: JobboardError(.notFound, "board \(value(0)) has no shared limit for groups '\(value(1))'")
+            case .superseded:
+                JobboardError(.duplicate, "a newer job with its key has superseded job \(value(0)); post it again to run it")
             case .overMaxBytes: JobboardError(.quotaExceeded, "board \(value(0)) would exceed its max_bytes of \(value(1))")
             case .overAllowance:
                 JobboardError(

@@ -3,6 +3,11 @@ package enum FlowCommand: Sendable, Equatable {
     /// What is nil stays as it is, or is removed if `resets` is true.
     case setGroup(pattern: String, GroupPolicy, resets: Bool)
     case deleteGroup(pattern: String)
+    /// These three need format 7.
+    case deleteSharedLimit(pattern: String)
+    /// It has at most one of an end and a length.
+    case pauseGroup(String, reason: String?, until: JobTimestamp?, milliseconds: UInt64?)
+    case resumeGroup(String)
     case setSchedule(Schedule)
     case deleteSchedule(String)
     case pauseSchedule(String, isPaused: Bool)
@@ -12,10 +17,15 @@ package enum FlowCommand: Sendable, Equatable {
     func facts(on board: String) -> CommandFacts {
         var facts = CommandFacts(answer: .done, board: board)
         switch self {
-        case .setGroup(let pattern, _, _):
+        case .setGroup(let pattern, let policy, _):
             facts.table = .settings
             facts.name = pattern
             facts.fixedGrowth = StateCost.board + StateCost.policy + StateCost.groupRule
+            if policy.together { facts.fixedGrowth += StateCost.sharedLimit }
+        case .pauseGroup(let name, let reason, _, _):
+            facts.name = name
+            facts.textBytes = reason?.utf8.count ?? 0
+            facts.fixedGrowth = StateCost.board + StateCost.group + StateCost.batch + 2 * name.utf8.count
         case .setSchedule(let schedule):
             // The job's texts are checked and counted like those of a post.
             facts = Command.post(board: board, jobs: [schedule.job]).facts
@@ -24,7 +34,9 @@ package enum FlowCommand: Sendable, Equatable {
             facts.name = schedule.name
             facts.fixedGrowth += schedule.cost - schedule.job.textBytes
             if case .cron(let text, let zone) = schedule.timing { facts.textBytes = text.utf8.count + zone.utf8.count }
-        case .deleteGroup(let name), .deleteSchedule(let name), .pauseSchedule(let name, _): facts.name = name
+        case .deleteGroup(let name), .deleteSharedLimit(let name), .resumeGroup(let name), .deleteSchedule(let name),
+            .pauseSchedule(let name, _):
+            facts.name = name
         case .runSchedule(let name):
             facts.answer = .posted(1)
             facts.name = name
@@ -67,6 +79,8 @@ package enum FlowQuery: Sendable, Equatable {
 
     /// The groups that match a pattern, from a name on. An exact name is answered even if the group has no jobs.
     case groups(pattern: String, from: String, limit: UInt32)
+    /// The answer has all policies, and no groups. Nodes of 0.6.0 don't know it.
+    case policies
     case schedules(from: String, limit: UInt32)
     case schedule(String)
     case times(Schedule.Timing, count: UInt32)
@@ -83,7 +97,7 @@ package enum FlowQuery: Sendable, Equatable {
     package var subject: JobID? {
         switch self {
         case .parents(let id, _, _), .dependants(let id, _, _), .stored(let id), .steps(let id, _, _): id
-        case .groups, .schedules, .schedule, .times: nil
+        case .groups, .policies, .schedules, .schedule, .times: nil
         }
     }
 
@@ -95,7 +109,7 @@ package enum FlowQuery: Sendable, Equatable {
             .steps(_, let name, _):
             name.utf8.count
         case .times(.cron(let text, let zone), _): max(text.utf8.count, zone.utf8.count)
-        case .times, .stored: 0
+        case .times, .stored, .policies: 0
         }
     }
 }
@@ -110,7 +124,7 @@ package enum FlowAnswer: Sendable, Equatable {
     /// The approximate size in a frame.
     package var byteCount: Int {
         switch self {
-        case .groups(let page): 256 * (1 + page.rules.count + page.groups.count)
+        case .groups(let page): page.groups.reduce(256 + 256 * page.rules.count) { $0 + 256 + ($1.pauseReason?.utf8.count ?? 0) }
         case .schedules(let page): page.schedules.reduce(256) { $0 + $1.schedule.cost }
         case .times(let times): 256 + 16 * times.times.count
         case .related(let page): page.jobs.reduce(256) { $0 + $1.answerBytes }

@@ -43,9 +43,16 @@ public struct GroupPolicy: Sendable, Equatable {
     public var order: Order?
     /// The maximum number of unclaimed and claimed jobs. Further posts are refused with `quota_exceeded`.
     public var maxJobs: Int?
+    /// Makes it a *shared limit*: `running` and `rates` bind all matching groups in sum, besides their own policies, and `*`
+    /// binds the whole board. It can't have other limits. Needs format 7.
+    public var together: Bool
 
     /// Creates a policy.
-    public init(running: Int? = nil, rates: [Rate] = [], weight: Int? = nil, order: Order? = nil, maxJobs: Int? = nil) {
+    public init(
+        running: Int? = nil, rates: [Rate] = [], weight: Int? = nil, order: Order? = nil, maxJobs: Int? = nil,
+        together: Bool = false
+    ) {
+        self.together = together
         self.running = running
         self.rates = rates
         self.weight = weight
@@ -57,7 +64,7 @@ public struct GroupPolicy: Sendable, Equatable {
     package func filled(from other: GroupPolicy) -> GroupPolicy {
         GroupPolicy(
             running: running ?? other.running, rates: rates.isEmpty ? other.rates : rates, weight: weight ?? other.weight,
-            order: order ?? other.order, maxJobs: maxJobs ?? other.maxJobs)
+            order: order ?? other.order, maxJobs: maxJobs ?? other.maxJobs, together: together)
     }
 }
 
@@ -85,7 +92,7 @@ extension GroupPolicy.Rate: CustomStringConvertible {
 public struct GroupRule: Sendable, Equatable {
     /// A group's name, or a prefix followed by `*`. An exact name wins over prefixes, and a longer prefix over a shorter one.
     public let pattern: String
-    /// The limits of each matching group.
+    /// The limits of each matching group, or of all of them together.
     public let policy: GroupPolicy
 
     package init(pattern: String, policy: GroupPolicy) {
@@ -98,32 +105,9 @@ public struct GroupRule: Sendable, Equatable {
         pattern.utf8.last == UInt8(ascii: "*") ? String(decoding: pattern.utf8.dropLast(), as: UTF8.self) : nil
     }
 
-    /// The rule that applies to a group.
-    package static func first(of rules: [GroupRule], for group: String) -> GroupRule? {
-        index(in: rules, for: group).map { rules[$0] }
-    }
-
-    package static func index(in rules: [GroupRule], for group: String) -> Int? {
-        var group = group
-        return group.withUTF8 { name in
-            var best: Int? = nil
-            var longest: Int = 0
-            for index in rules.indices {
-                var text = rules[index].pattern
-                let length = text.withUTF8 { pattern in
-                    let isPrefix = pattern.last == UInt8(ascii: "*")
-                    let count = isPrefix ? pattern.count - 1 : pattern.count
-                    guard isPrefix ? count <= name.count : count == name.count else { return 0 }
-                    for offset in 0..<count where pattern[offset] != name[offset] { return 0 }
-                    return isPrefix ? pattern.count : Int.max
-                }
-                if length > longest {
-                    best = index
-                    longest = length
-                }
-            }
-            return best
-        }
+    /// Whether the pattern matches a group, or all that another pattern does.
+    package func covers(_ name: String) -> Bool {
+        Self.prefix(of: pattern).map { name.utf8.starts(with: $0.utf8) } ?? pattern.hasSameBytes(as: name)
     }
 }
 

@@ -5,20 +5,20 @@ public struct JobEvent: Sendable, Equatable {
         let failure: String?
         let flow: BoardFlow?
         let bulk: UInt64?
+        let group: String?
+        let tags: [String]
 
-        private init(_ failure: String?, _ flow: BoardFlow?, _ bulk: UInt64?) {
+        init(_ failure: String?, _ flow: BoardFlow?, _ bulk: UInt64?, _ group: String?, _ tags: [String]) {
             self.failure = failure
             self.flow = flow
             self.bulk = bulk
-        }
-
-        /// Nil if all of them are empty. A failable initializer would allocate first.
-        static func of(failure: String?, flow: BoardFlow?, bulk: UInt64?) -> Rare? {
-            failure == nil && flow == nil && bulk == nil ? nil : Rare(failure, flow, bulk)
+            self.group = group
+            self.tags = tags
         }
 
         static func == (left: Rare, right: Rare) -> Bool {
-            left.failure == right.failure && left.flow == right.flow && left.bulk == right.bulk
+            left.failure == right.failure && left.flow == right.flow && left.bulk == right.bulk && left.group == right.group
+                && left.tags == right.tags
         }
     }
 
@@ -50,6 +50,10 @@ public struct JobEvent: Sendable, Equatable {
     public var previous: UInt64? { hasPrevious ? storedPrevious : nil }
     /// What was paused or resumed; nil for other events.
     public var flow: BoardFlow? { rare?.flow }
+    /// The job's group, or the group that was paused or resumed. Events from before format 7 have neither this nor tags.
+    public var group: String? { rare?.group }
+    /// The job's tags.
+    public var tags: [String] { rare?.tags ?? [] }
     /// The text of the failure, or the reason why the job was trashed or the board paused.
     public var failure: String? { kind.namesSteps ? nil : text }
     /// The steps that were recorded, waited for or settled: one name, or the first few and the number of others. Needs format 5.
@@ -64,19 +68,20 @@ public struct JobEvent: Sendable, Equatable {
         set {
             self = JobEvent(
                 position: position, kind: kind, time: time, board: board, job: job, name: name, owner: owner, fence: fence,
-                failure: text, flow: flow, previous: previous, bulk: newValue)
+                failure: text, flow: flow, previous: previous, bulk: newValue, group: group, tags: tags)
         }
     }
 
-    /// The event has a failure, a flow or a bulk operation.
+    /// The event has a failure, a flow, a bulk operation, a group or tags.
     var isUnusual: Bool { rare != nil }
 
     package init(
         position: UInt64, kind: Kind, time: JobTimestamp, board: String, job: JobID?, name: String?, owner: String? = nil,
         fence: UInt64? = nil, failure: String? = nil, flow: BoardFlow? = nil, previous: UInt64? = nil,
-        bulk: UInt64? = nil
+        bulk: UInt64? = nil, group: String? = nil, tags: [String] = []
     ) {
-        rare = Rare.of(failure: failure, flow: flow, bulk: bulk)
+        let isUsual = failure == nil && flow == nil && bulk == nil && group == nil && tags.isEmpty
+        rare = isUsual ? nil : Rare(failure, flow, bulk, group, tags)
         self.position = position
         self.kind = kind
         self.time = time
@@ -100,7 +105,7 @@ extension JobEvent: CustomReflectable {
             children: [
                 "position": position, "kind": kind, "time": time, "board": board, "job": job as Any, "name": name as Any,
                 "flow": flow as Any, "owner": owner as Any, "fence": fence as Any, "failure": failure as Any,
-                "previous": previous as Any, "bulk": bulk as Any, "step": step as Any,
+                "previous": previous as Any, "bulk": bulk as Any, "step": step as Any, "group": group as Any, "tags": tags,
             ], displayStyle: .struct)
     }
 }
@@ -110,7 +115,11 @@ extension JobEvent {
     public var cursor: Cursor { Cursor(after: position) }
 
     /// The length of the texts that its job, its owner and its failure give it, in bytes.
-    package var textBytes: Int { (name?.utf8.count ?? 0) + (owner?.utf8.count ?? 0) + (text?.utf8.count ?? 0) }
+    package var textBytes: Int {
+        let bytes = (name?.utf8.count ?? 0) + (owner?.utf8.count ?? 0)
+        guard let rare else { return bytes }
+        return bytes + (rare.failure?.utf8.count ?? 0) + (rare.group?.utf8.count ?? 0) + rare.tags.textBytes
+    }
 
     /// The approximate size in a frame.
     package var byteCount: Int { 80 + board.utf8.count + textBytes }
@@ -180,7 +189,7 @@ extension JobEvent {
         public static var paused: Kind { Kind(rawValue: 11) }
         /// A pause has ended.
         public static var resumed: Kind { Kind(rawValue: 12) }
-        /// Priority, delay, tags or limits of the job were changed, or the settings, policies or schedules of the board.
+        /// Priority, delay, tags or limits of the job were changed, or the settings, groups or schedules of the board.
         public static var changed: Kind { Kind(rawValue: 13) }
         /// Another post with the job's key gave it new details.
         public static var replaced: Kind { Kind(rawValue: 14) }

@@ -111,7 +111,7 @@ public struct WaitReason: Sendable, Equatable {
     public var since: JobTimestamp?
     /// For a descendant: the board of the job in `waitsFor`. For `cycle`: another board that it passes through, if any.
     public var board: String?
-    /// For a descendant: its name. For `step_backoff`: the step's.
+    /// For a descendant: its name. For `step_backoff`: the step's. For `group_paused`: the group's.
     public var name: String?
 
     /// Creates a reason.
@@ -143,6 +143,14 @@ extension WaitReason.Kind {
     public static let groupRate = Self(rawValue: "group_rate")
     /// The job's group is `fifo`, and has an older unclaimed job.
     public static let groupOrder = Self(rawValue: "group_order")
+    /// The job's group `name` is paused; `text` says why.
+    public static let groupPaused = Self(rawValue: "group_paused")
+    /// The groups that match the pattern `text` together have as many claimed jobs as they may.
+    public static let sharedLimit = Self(rawValue: "shared_limit")
+    /// The groups that match the pattern `text` have used up the rate that they share.
+    public static let sharedRate = Self(rawValue: "shared_rate")
+    /// The jobs in `waitsFor` had this job's key, and their runs or compensations have not ended.
+    public static let olderVersion = Self(rawValue: "older_version")
     /// The job waits for other jobs, or for a group to be empty.
     public static let after = Self(rawValue: "after")
     /// The job is suspended until the step `text` ends.

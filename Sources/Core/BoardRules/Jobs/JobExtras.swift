@@ -24,10 +24,18 @@ package final class JobExtras: Sendable, Equatable {
         package var marks: Marks = []
         /// Needs format 4. In a post, only the hook.
         package var workflow: JobWorkflow?
+        // The rest needs format 7.
+        package var isGroupInherited = false
+        /// Only in a post.
+        package var inheritsNothing = false
+        /// Only in a job that has never been ready.
+        package var olderVersions: OlderVersions?
 
         package init() {}
 
         package var isWaiting: Bool { !after.isEmpty || afterGroup != nil }
+        /// The group, unless it is inherited. Only this one counts for `fifo`, `max_jobs` and fan-ins.
+        package var ownGroup: String? { isGroupInherited ? nil : group }
     }
 
     package struct Marks: OptionSet, Sendable {
@@ -47,6 +55,8 @@ package final class JobExtras: Sendable, Equatable {
         package static var isSetAside: Marks { Marks(rawValue: 16) }
         /// It was cancelled in the trash, and keeps its last failure. Needs format 7.
         package static var isCancelled: Marks { Marks(rawValue: 32) }
+        /// A newer job has its key, so it can't be restored. Needs format 7.
+        package static var isSuperseded: Marks { Marks(rawValue: 64) }
         /// Its claim is its last: unless that consumes it, it goes to the trash. Needs format 6.
         package static var isLastClaim: Marks { Marks(rawValue: 128) }
     }
@@ -60,6 +70,15 @@ package final class JobExtras: Sendable, Equatable {
             self.id = id
             self.position = position
         }
+    }
+
+    /// The superseded jobs whose work must end before this one starts.
+    package struct OlderVersions: Sendable, Equatable {
+        package var jobs: [Dependency]
+        /// The job's `notBefore`, if that only says when to look at them again.
+        package var nextCheck: JobTimestamp?
+
+        package init(_ jobs: [Dependency]) { self.jobs = jobs }
     }
 
     package let values: Values
@@ -79,7 +98,8 @@ package final class JobExtras: Sendable, Equatable {
     /// The accounted size in bytes, with the job's entries in the indexes.
     package var cost: Int {
         let texts = (values.group?.utf8.count ?? 0) + (values.afterGroup?.utf8.count ?? 0) + (values.schedule?.utf8.count ?? 0)
-        return StateCost.extras + texts + values.after.count * StateCost.dependency + (values.checkpoint?.count ?? 0)
+        let awaited = values.after.count + (values.olderVersions?.jobs.count ?? 0)
+        return StateCost.extras + texts + awaited * StateCost.dependency + (values.checkpoint?.count ?? 0)
             + (values.parents?.cost ?? 0) + (values.part == nil ? 0 : StateCost.part) + (values.workflow?.cost ?? 0)
     }
 
@@ -105,6 +125,18 @@ extension NewJob {
         get { extras?.values.group }
         set { extras = JobExtras.changing(extras) { $0.group = newValue } }
     }
+    /// Set it to false for a child, follow-up or `onTrash` job that takes nothing from the job that posts it. Otherwise each of
+    /// these gets that job's tags too. A child also gets its priority, and on the same board its group, unless it has its own.
+    public var inherits: Bool {
+        get { extras?.values.inheritsNothing != true }
+        set { extras = JobExtras.changing(extras) { $0.inheritsNothing = !newValue } }
+    }
+    /// For a copy of a job whose group is inherited.
+    package var isGroupInherited: Bool {
+        get { extras?.values.isGroupInherited ?? false }
+        set { extras = JobExtras.changing(extras) { $0.isGroupInherited = newValue } }
+    }
+    package var ownGroup: String? { extras?.values.ownGroup }
     /// Up to 64 jobs that must be consumed first. Each must be known to the board, or come earlier in the same post.
     public var after: [JobID] {
         get { extras?.values.after.map(\.id) ?? [] }
@@ -143,6 +175,11 @@ extension NewJob {
 extension Job {
     /// The job's group.
     public var group: String? { extras?.values.group }
+    /// Whether the job has its group from its caller. It then doesn't count for that group's `fifo`, `maxJobs` or fan-in.
+    public var isGroupInherited: Bool { extras?.values.isGroupInherited ?? false }
+    package var ownGroup: String? { extras?.values.ownGroup }
+    /// Whether a newer job has taken its key by `replace`, `extendDelay` or `supersede`. It is then not retried or restored.
+    public var isSuperseded: Bool { extras?.values.marks.contains(.isSuperseded) ?? false }
     /// The jobs that this one still waits for.
     public var after: [JobID] { extras?.values.after.map(\.id) ?? [] }
     /// The group that this job still waits for.

@@ -18,9 +18,14 @@
     /// id, its name and its place in the posting order. Refused with `duplicate` unless the job is unclaimed and has
     /// the same name.
     case replace = 2
-    /// It makes the other job wait as long as the new one would have; refused like `replace`. So a series of posts makes one
-    /// job, which can be claimed when there was no post for a while.
+    /// It makes the other job wait as long as the new one would have; refused like `replace`. That job keeps its details.
     case extendDelay = 3
+    /// It cancels the other job, in any state. The new job starts when that job's run and its `onTrash` job have ended. Needs
+    /// format 7.
+    case supersede = 4
+
+    /// Whether a new job is a newer version of the earlier ones with its key, which then never run after it.
+    package var makesVersions: Bool { self != .same && self != .refuse }
 
     /// The name in the command line and in JSON.
     public var name: String {
@@ -29,6 +34,7 @@
         case .refuse: "refuse"
         case .replace: "replace"
         case .extendDelay: "extend_delay"
+        case .supersede: "supersede"
         }
     }
 

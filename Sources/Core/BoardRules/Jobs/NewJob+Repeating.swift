@@ -14,6 +14,7 @@ extension NewJob {
         tags = values.tags
         traceparent = values.traceparent
         group = job.group
+        isGroupInherited = job.isGroupInherited
         after = job.after
         afterGroup = job.afterGroup
         afterFailed = job.afterFailed

@@ -1,15 +1,15 @@
 /// A job to be posted.
 public struct NewJob: Sendable, Equatable {
     /// The job's identity. Posting a job with the same identity and content again has no effect.
-    public var id: JobID { didSet { origin = .init(kind: .chosen) } }
-    /// Where the id is from. It is not part of the job, and not sent.
-    private var origin = IDOrigin(kind: .chosen)
+    public var id: JobID { didSet { origin.kind = .chosen } }
+    /// What the poster has chosen. It is not part of the job.
+    private var origin = Origin(kind: .chosen)
     /// The job's name, 1 to 255 bytes.
     public var name: String
     /// JSON text of at most 1 MiB; empty for none.
     public var details: [UInt8]
-    /// How urgent the job is.
-    public var priority: JobPriority
+    /// How urgent the job is. A child has its caller's priority unless you set one.
+    public var priority: JobPriority { didSet { origin.namesPriority = true } }
     /// Nil if all other fields have their defaults, as in most jobs. Those are then cheap to copy, encode and check.
     package var options: PostOptions?
 
@@ -20,7 +20,7 @@ public struct NewJob: Sendable, Equatable {
     /// `id`: nil for a random one.
     package init(id: JobID? = nil, name: String, details: [UInt8] = [], priority: JobPriority = .normal) {
         self.id = id ?? .random()
-        origin = IDOrigin(kind: id == nil ? .generated : .chosen)
+        origin = Origin(kind: id == nil ? .generated : .chosen)
         self.name = name
         self.details = details
         self.priority = priority
@@ -128,7 +128,7 @@ extension NewJob {
     /// Gives the job another id that its poster did not choose.
     package mutating func generate(_ id: JobID) {
         self.id = id
-        origin = IDOrigin(kind: .generated)
+        origin.kind = .generated
     }
 
     /// The job without what differs each time that the same request is made: a random id, and the trace context.
@@ -147,13 +147,20 @@ extension NewJob {
         return job
     }
 
-    /// Jobs with the same id are equal, wherever it is from.
-    private struct IDOrigin: Sendable, Equatable {
+    /// Whether the poster has set the priority to `normal`, which is also the default. Only a child is sent with this.
+    package var namesNormalPriority: Bool {
+        get { origin.namesPriority && priority == .normal }
+        set { origin.namesPriority = newValue }
+    }
+
+    /// Jobs with the same id and priority are equal, wherever these are from.
+    private struct Origin: Sendable, Equatable {
         enum Kind { case generated, madeUp, chosen }
 
         var kind: Kind
+        var namesPriority = false
 
-        static func == (_: IDOrigin, _: IDOrigin) -> Bool { true }
+        static func == (_: Origin, _: Origin) -> Bool { true }
     }
 }
 

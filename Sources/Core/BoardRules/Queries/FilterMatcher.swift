@@ -40,8 +40,12 @@ package struct FilterMatcher: Sendable {
         case .priority(let priorities): priorities.contains(job.priority)
         case .failures(let least): UInt64(job.failures + job.stepFailures) >= least
         case .claims(let least): UInt64(job.claimCount) >= least
-        case .age(let least): job.createdOn.adding(milliseconds: Int64(clamping: least)) <= now
-        case .running(let least): job.claimedOn.map { $0.adding(milliseconds: Int64(clamping: least)) <= now } ?? false
+        case .age(let least): hasPassed(least, since: job.createdOn)
+        case .running(let least): job.claimedOn.map { hasPassed(least, since: $0) } ?? false
+        case .posted(let span): !hasPassed(span, since: job.createdOn)
+        case .finished(let span): (job.state == .complete || job.state == .trashed) && !hasPassed(span, since: job.lastModified)
+        case .finishedAgo(let least):
+            (job.state == .complete || job.state == .trashed) && hasPassed(least, since: job.lastModified)
         case .position(let most): job.position <= most
         case .failure: true
         // Only a client checks these; see `refusalForNodes`.
@@ -51,6 +55,10 @@ package struct FilterMatcher: Sendable {
         case .schedule(let schedule): job.schedule == schedule
         case .waitsFor(let name): job.workflow?.values.waits(for: name, among: seesAllWaits ? .max : 64) ?? false
         }
+    }
+
+    private func hasPassed(_ milliseconds: UInt64, since time: JobTimestamp) -> Bool {
+        time.adding(milliseconds: Int64(clamping: milliseconds)) <= now
     }
 
     /// How many records a job or event with this failure counts for: to search a long text takes as long as to examine many.
@@ -80,7 +88,9 @@ package struct FilterMatcher: Sendable {
         case .owner(let owner): event.owner == owner
         case .position(let most): event.position <= most
         case .failure: true
-        case .tag, .priority, .failures, .claims, .age, .running, .key, .group, .schedule, .waitsFor: false
+        case .tag(let tag): event.tags.contains(tag)
+        case .group(let group): event.group?.hasSameBytes(as: group) ?? false
+        case .priority, .failures, .claims, .age, .running, .posted, .finished, .finishedAgo, .key, .schedule, .waitsFor: false
         }
     }
 }
@@ -101,12 +111,13 @@ extension JobFilter {
     package var refusalForEvents: JobboardError? {
         if let refusal = refusalForNodes { return refusal }
         let unknown = terms.first {
-            [.tag, .priority, .failures, .claims, .age, .running, .key, .group, .schedule, .waitsFor].contains($0.field)
+            ![.state, .board, .name, .namePrefix, .owner, .tag, .group, .position, .failure].contains($0.field)
         }
         return unknown.map {
             JobboardError(
                 .invalidArgument,
-                "'\($0)' applies only to lists; events can be filtered by state, board, name, owner, position and failure")
+                "'\($0)' applies only to lists; events can be filtered by state, board, name, owner, tag, group, position "
+                    + "and failure")
         }
     }
 }

@@ -86,6 +86,9 @@ struct FilterParser {
         case "claims>": return .claims(atLeast: next(try number(value())))
         case "age>": return .age(atLeastMilliseconds: next(try age(value())))
         case "running>": return .running(atLeastMilliseconds: next(try age(value())))
+        case "age<=": return .posted(withinMilliseconds: next(try age(value())))
+        case "finished<=": return .finished(withinMilliseconds: next(try age(value())))
+        case "finished>": return .finishedAgo(atLeastMilliseconds: next(try age(value())))
         case "position<": return .position(atMost: max(try number(value()), 1) - 1)
         default: return nil
         }
@@ -131,6 +134,9 @@ struct FilterParser {
         case .position: .position(atMost: try number(value))
         case .age: .age(atLeastMilliseconds: try age(value))
         case .running: .running(atLeastMilliseconds: try age(value))
+        case .posted: .posted(withinMilliseconds: try age(value))
+        case .finished: .finished(withinMilliseconds: try age(value))
+        case .finishedAgo: .finishedAgo(atLeastMilliseconds: try age(value))
         case .board: .board(try checked(value))
         case .name: .name(try checked(value))
         case .namePrefix: .namePrefix(try checked(value))

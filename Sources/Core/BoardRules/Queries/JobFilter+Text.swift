@@ -12,7 +12,8 @@ extension JobFilter.Term: CustomStringConvertible {
             case .state(let states): JobState.allCases.filter(states.contains).map(\.name).joined(separator: ",")
             case .priority(let priorities): JobPriority.allCases.filter(priorities.contains).map(\.name).joined(separator: ",")
             case .failures(let number), .claims(let number), .position(let number): String(number)
-            case .age(let milliseconds), .running(let milliseconds): FilterAge.text(of: milliseconds)
+            case .age(let time), .running(let time), .posted(let time), .finished(let time), .finishedAgo(let time):
+                FilterAge.text(of: time)
             case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
                 .key(let text), .group(let text), .schedule(let text), .waitsFor(let text):
                 Self.quotedIfNecessary(text)
@@ -44,6 +45,9 @@ extension JobFilter.Field {
         case .claims: "claims>="
         case .age: "age>="
         case .running: "running>="
+        case .posted: "age<"
+        case .finished: "finished<"
+        case .finishedAgo: "finished>="
         case .position: "position<="
         case .failure: "failure~"
         case .details: "details"

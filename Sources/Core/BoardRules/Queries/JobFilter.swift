@@ -40,6 +40,12 @@ public struct JobFilter: Sendable, Equatable {
         case waitsFor(String)
         /// The job is claimed, and that claim began at least this long ago. Needs format 6.
         case running(atLeastMilliseconds: UInt64)
+        /// The job was posted less than this long ago. Needs format 7, like the next two.
+        case posted(withinMilliseconds: UInt64)
+        /// The job was consumed or trashed less than this long ago.
+        case finished(withinMilliseconds: UInt64)
+        /// The job was consumed or trashed at least this long ago.
+        case finishedAgo(atLeastMilliseconds: UInt64)
     }
 
     /// The conditions, in the order of `Field`, each once.
@@ -101,6 +107,9 @@ extension JobFilter {
         case schedule = 15
         case waitsFor = 16
         case running = 17
+        case posted = 18
+        case finished = 19
+        case finishedAgo = 20
 
         /// Never on the wire.
         case details = 255
@@ -116,6 +125,16 @@ extension JobFilter {
         for case .state(let states) in terms { return states }
         return []
     }
+
+    /// The states of the jobs that a list has: by default those on the board, or those that have left it if it asks when.
+    package var listedStates: JobStates {
+        guard states.isEmpty else { return states }
+        let asksForEnd = terms.contains { $0.field == .finished || $0.field == .finishedAgo }
+        return asksForEnd ? [.complete, .trashed] : [.unclaimed, .claimed]
+    }
+
+    /// The first condition that needs format 7.
+    package var newerTerm: Term? { terms.first { [.posted, .finished, .finishedAgo].contains($0.field) } }
 
     /// The board that the filter names.
     public var board: String? {
@@ -151,6 +170,9 @@ extension JobFilter.Term {
         case .claims: .claims
         case .age: .age
         case .running: .running
+        case .posted: .posted
+        case .finished: .finished
+        case .finishedAgo: .finishedAgo
         case .position: .position
         case .failure: .failure
         case .details: .details
@@ -168,7 +190,7 @@ extension JobFilter.Term {
         case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
             .key(let text), .group(let text), .schedule(let text), .waitsFor(let text):
             text
-        case .state, .priority, .failures, .claims, .age, .running, .position: nil
+        case .state, .priority, .failures, .claims, .age, .running, .posted, .finished, .finishedAgo, .position: nil
         }
     }
 

@@ -76,6 +76,7 @@ package struct Mixer: Sendable {
         combine(values.scheduledFor)
         combine(values.turn)
         if let limit = values.maxRunMilliseconds { combine(limit) }
+        if values.isGroupInherited { combine("group_inherited") }
         if let hook = values.workflow?.values.hook { combine(hook.content(on: "")) }
     }
 

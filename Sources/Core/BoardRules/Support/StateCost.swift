@@ -39,6 +39,10 @@ package enum StateCost {
     package static let group = 512
     /// A pattern with its policy.
     package static let groupRule = 512
+    /// A shared limit, with the latest claims of three rates.
+    package static let sharedLimit = 64 << 10
+    /// The most that a job can inherit: eight tags and the name of a group.
+    static let inheritance = 768
     /// A schedule without its texts.
     static let schedule = 768
     /// Work that a board has left for later blocks.

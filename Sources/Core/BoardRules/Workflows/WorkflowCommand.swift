@@ -36,7 +36,8 @@ package enum WorkflowCommand: Sendable, Equatable {
             if let failure = want.steps.last(where: \.isFailure) { facts.fixedGrowth += failure.value.count + StateCost.step }
             facts.fixedGrowth += names.reduce(StateCost.step * (1 + want.steps.count)) { $0 + 8 + $1.utf8.count }
             let link = StateCost.extras + StateCost.workflow + StateCost.parent + 2 * want.boardOfChildren.utf8.count
-            facts.fixedGrowth += facts.newJobs.count * link + (want.childBoard == nil ? 0 : StateCost.board)
+            facts.fixedGrowth += facts.newJobs.count * (link + StateCost.inheritance)
+            if want.childBoard != nil { facts.fixedGrowth += StateCost.board }
             // It only moves signals, before a consume that would lose them and that no limit refuses.
             if !want.unread.isEmpty { facts.fixedGrowth = 0 }
         case .signal(let board, let target, let name, let value):

@@ -2,8 +2,10 @@
 struct Board: Sendable {
     struct FlowCounts: Sendable, Equatable {
         var groups = 0
+        var pausedGroups = 0
+        var sharedLimits = 0
         var schedules = 0
-        /// Ready jobs that their groups hold back.
+        /// Ready jobs that their groups' own policies and pauses hold back.
         var limited = 0
         /// Unclaimed jobs that wait for other jobs.
         var dependent = 0
@@ -80,7 +82,8 @@ struct Board: Sendable {
     /// it.
     var isEmpty: Bool {
         remembered == 0 && counts.unclaimed == 0 && counts.claimed == 0 && counts.trashed == 0
-            && timedKeys == 0 && !hasDeferredWork && flow.schedules == 0 && !(policy?.values.keepsBoard ?? false)
+            && timedKeys == 0 && !hasDeferredWork && flow.schedules == 0 && flow.pausedGroups == 0 && flow.sharedLimits == 0
+            && !(policy?.values.keepsBoard ?? false)
     }
 
     /// The value at an unused index. No board has an empty name.

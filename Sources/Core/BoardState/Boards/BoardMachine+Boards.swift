@@ -46,19 +46,21 @@ extension BoardMachine {
         let flow = boards[index].flow
         summary.flow.groups = UInt64(flow.groups)
         summary.flow.schedules = UInt64(flow.schedules)
-        summary.flow.limited = UInt64(min(flow.limited, ready))
+        summary.flow.limited = UInt64(min(limitedCount(on: index), ready))
         summary.flow.dependent = UInt64(flow.dependent)
         summary.flow.suspended = UInt64(flow.suspended)
         summary.flow.held = UInt64(flow.held)
-        guard ready > 0 else { return summary }
+        guard ready > 0, !isAtSharedLimit(index) else { return summary }
         for priority in JobPriority.allCases {
             var left = Self.maxExaminedForAge
-            _ = groups.firstTurn(on: index, priority) { turn in
-                if let slot = next(in: turn.group, priority, named: nil) {
-                    summary.readySince = min(summary.readySince ?? slots[slot].readySince, slots[slot].readySince)
+            _ = groups.earliestTurn(on: index, priority) { least in
+                groups.firstTurn(like: least, named: nil) { turn in
+                    if let slot = next(in: turn.group, priority, named: nil) {
+                        summary.readySince = min(summary.readySince ?? slots[slot].readySince, slots[slot].readySince)
+                    }
+                    left -= 1
+                    return left <= 0
                 }
-                left -= 1
-                return left == 0
             }
             var walk = JobWalk(lanes[lane(index, priority)].ready, after: 0, wanted: true)
             for _ in 0..<Self.maxExaminedForAge {

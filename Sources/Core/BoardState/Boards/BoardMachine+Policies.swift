@@ -104,12 +104,12 @@ extension BoardMachine {
     /// Adds an event of a whole board with the next position.
     mutating func emit(
         _ kind: JobEvent.Kind, ofBoard board: BoardIndex, name: String? = nil, flow: BoardFlow? = nil, reason: String? = nil,
-        into events: inout [JobEvent]
+        group: String? = nil, into events: inout [JobEvent]
     ) {
         lastPosition += 1
         events.append(
             JobEvent(
                 position: lastPosition, kind: kind, time: now, board: boards[board].name, job: nil, name: name,
-                failure: reason, flow: flow))
+                failure: reason, flow: flow, group: group))
     }
 }

@@ -2,12 +2,11 @@
 ///
 /// Immutable, like `RareFields`: `BoardMachine.changePolicy` makes a new instance.
 final class BoardPolicy: Sendable {
-    struct Values: Sendable, Equatable {
+    struct Values: Sendable {
         /// That of the whole board first, then the others by name.
         var pauses: [BoardPause] = []
         var settings = BoardSettings()
-        /// By the bytes of their patterns.
-        var groups: [GroupRule] = []
+        var groups = GroupRules()
         /// The board remembers its complete jobs apart from those of other boards. It does so from the first settings for them
         /// on until it is dropped.
         var hasOwnMemory = false
@@ -24,14 +23,11 @@ final class BoardPolicy: Sendable {
     let stopped: BoardFlow
     /// The names whose jobs are not given out.
     let unclaimableNames: Set<String>
-    /// `values.groups`, to be shared by the groups.
-    let groupRules: [Group.Rule]
 
     init(_ values: Values) {
         self.values = values
         stopped = values.pauses.first { $0.name == nil }?.flow ?? []
         unclaimableNames = Set(values.pauses.filter { $0.flow.contains(.claims) }.compactMap(\.name))
-        groupRules = values.groups.map(Group.Rule.init)
     }
 
     var settings: BoardSettings { values.settings }

@@ -111,7 +111,8 @@ extension BoardMachine {
         let job = restore(slot, into: &events)
         let board = slots[slot].board
         scheduleVisit(of: .job(slots[slot].position), on: board, .revive)
-        if let index = group(of: slot), cascades.isGroupWhole(trashedParts: groups[index].trashed) {
+        if let index = group(of: slot), !slots[slot].isGroupInherited, cascades.isGroupWhole(trashedParts: groups[index].trashed)
+        {
             scheduleVisit(of: .group(groups[index].serial), on: board, .revive)
         }
         return job

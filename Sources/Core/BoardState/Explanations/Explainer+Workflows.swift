@@ -91,9 +91,9 @@ extension Explainer {
             let children = wait.awaited.compactMap { values.steps[$0].child }
             if wait.needsAll || children.count == wait.count { jobs += children.compactMap(machine.slot(of:)) }
         }
-        guard let index = machine.group(of: slot), groups[index].isFIFO, let first = groups[index].unclaimed?.first(.normal)?.slot
-        else { return jobs }
-        return first == slot ? jobs : jobs + [first]
+        jobs += machine.olderVersions(of: slot).flatMap { [$0] + (machine.unfinishedHookJob(of: $0).map { [$0] } ?? []) }
+        guard extras.group != nil, let first = groups.jobAhead(of: slot, in: slots) else { return jobs }
+        return jobs + [first]
     }
 
     /// A chain of jobs that wait for each other in a circle, found by a depth-first search of at most `pageScan` steps.

@@ -30,6 +30,9 @@ package struct Explainer {
                     .held, until: job.isReady ? nil : job.notBefore, failures: Int(hold.count), text: hold.reason)
                 held.since = hold.since
                 explanation.reasons.append(held)
+            } else if machine.waitsForOlderVersions(slot) {
+                explanation.reasons.append(WaitReason(.olderVersion))
+                explanation.reasons[explanation.reasons.count - 1].waitsFor = machine.olderVersions(of: slot).map { slots[$0].id }
             } else if !job.isReady, !job.isBlocked || job.notBefore ?? machine.now > machine.now {
                 explanation.reasons.append(delay(of: slot))
             }
@@ -57,17 +60,19 @@ package struct Explainer {
         guard let index = boards.indexes[want.board] else { return ClaimExplanation(reasons: [WaitReason(.noJobs)]) }
         let board = boards[index]
         var explanation = ClaimExplanation(reasons: pauses(of: want.name, on: index), lastClaim: board.lastClaim)
+        if let shared = groups.shared[index] { explanation.reasons += machine.reasons(under: shared.wholeBoard, on: index) }
+        let limited = machine.limitedCount(on: index)
         if explanation.reasons.isEmpty {
             (explanation.job, explanation.isComplete) = firstClaimable(want, index)
             if explanation.job != nil { return explanation }
             if want.name == nil, board.unpaused != nil { explanation.reasons.append(WaitReason(.paused)) }
             // A claim that takes any job leaves only those with a paused name.
             let takesAny = want.name == nil && want.priorities.isEmpty
-            if board.ready > board.flow.limited, !takesAny, explanation.isComplete {
-                explanation.reasons.append(WaitReason(.otherJobs, jobs: board.ready - board.flow.limited))
+            if board.ready > limited, !takesAny, explanation.isComplete {
+                explanation.reasons.append(WaitReason(.otherJobs, jobs: board.ready - limited))
             }
         }
-        if board.flow.limited > 0 { explanation.reasons.append(WaitReason(.groupLimit, jobs: board.flow.limited)) }
+        if limited > 0 { explanation.reasons.append(WaitReason(.groupLimit, jobs: limited)) }
         if board.flow.dependent > 0 { explanation.reasons.append(WaitReason(.after, jobs: board.flow.dependent)) }
         if board.flow.suspended > 0 { explanation.reasons.append(WaitReason(.suspended, jobs: board.flow.suspended)) }
         if board.flow.setAside > 0 { explanation.reasons.append(WaitReason(.needsNewerWorker, jobs: board.flow.setAside)) }
@@ -90,7 +95,7 @@ package struct Explainer {
         }
         if let name = values.afterGroup, let index = groups.find(name, on: slots[slot].board) {
             var reason = WaitReason(.after, text: name, jobs: groups[index].jobCount)
-            reason.waitsFor = machine.ids(of: groups[index].unclaimed ?? groups[index].claimed)
+            reason.waitsFor = machine.ids(of: groups[index].unclaimed ?? groups[index].claimed, withInherited: false)
             reasons.append(reason)
         }
         return reasons

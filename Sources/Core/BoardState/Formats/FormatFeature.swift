@@ -114,6 +114,20 @@ package enum FormatFeature {
     case conversations
     /// A step's failed attempt is a failure of its job, whose backoff an operator can end.
     case stepFailures
+    /// Groups can share a limit or be paused, and thousands can have a policy.
+    case sharedLimits
+    /// A policy takes `fifo` from a group only if it states an order.
+    case statedOrders
+    /// Children, follow-ups and `on_trash` jobs inherit from the job that posts them.
+    case inheritance
+    /// A job never runs after a newer one with its key, and a post can supersede.
+    case versions
+    /// Events have their job's group and tags.
+    case labelledEvents
+    /// A group counts its consumed jobs.
+    case groupSuccesses
+    /// A filter can ask for recent jobs, and for the time of a job's end.
+    case timeFilters
 
     /// The first format with the feature. There is no `default`, so that a new feature must name its own.
     package var since: DataFormat {
@@ -132,7 +146,7 @@ package enum FormatFeature {
             .six
         case .erasedEvents, .keysOfOneName, .carefulRestores, .batchesOfRemovedBoards, .wantedChildren, .linearHooks,
             .acceptedSteps, .earlierRuns, .sessionPrincipals, .failureHeads, .allWaits, .archiveOfAllBoards, .conversations,
-            .stepFailures:
+            .stepFailures, .sharedLimits, .statedOrders, .inheritance, .versions, .labelledEvents, .groupSuccesses, .timeFilters:
             .seven
         }
     }

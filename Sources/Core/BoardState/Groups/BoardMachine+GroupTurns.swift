@@ -10,7 +10,9 @@ extension BoardMachine {
     /// Adds a job that has become ready to its queue, or removes one that no longer is.
     mutating func updateQueue(of slot: Slot, in index: GroupIndex) {
         let isReady = slots[slot].isReady
-        groups.updateQueue(queueKey(of: slot, in: index), namedEntry(slot), isReady: isReady)
+        let key = queueKey(of: slot, in: index)
+        if slots[slot].isGroupInherited { groups.updateInherited(key, namedEntry(slot), isReady: isReady) }
+        groups.updateQueue(key, namedEntry(slot), isReady: isReady)
         boards[slots[slot].board].flow.limited += isReady ? 1 : -1
         offer(index)
     }
@@ -33,57 +35,65 @@ extension BoardMachine {
             if let slot { newlyReadySlots.append(slot) }
         }
         guard queues > GroupTable.hiddenQueues, offered > 0 else { return }
-        if groups[index].isFIFO, let oldest = groups[index].unclaimed?.first(.normal) {
-            newlyReadySlots.append(oldest.slot)
-        } else if wasOffered == 0 {
-            reopen(board)
-        }
+        if groups[index].isFIFO, let oldest = groups[index].unclaimed?.first(.normal) { newlyReadySlots.append(oldest.slot) }
+        if wasOffered == 0, !groups[index].isFIFO || groups[index].inherited.ready > 0 { reopen(board) }
     }
 
     // MARK: Claims
 
     /// Whether the group allows a claim of this job, which is ready.
     func allows(_ slot: Slot, in index: GroupIndex) -> Bool {
-        groups[index].isOpen && (!groups[index].isFIFO || groups[index].unclaimed?.first(.normal)?.slot == slot)
+        groups.admits(index) && groups.jobAhead(of: slot, in: slots) == nil
     }
 
-    /// The job that a claim would get from this group. A claim without a name skips the paused ones.
+    /// The job that a claim would get from this group, if the shared limits allow one. A claim without a name skips the paused
+    /// ones.
     func next(in index: GroupIndex, _ priority: JobPriority, named name: String?) -> Slot? {
         guard groups[index].passes[Int(priority.rawValue)] != 0, groups[index].isOpen else { return nil }
         let paused = boards[groups[index].board].policy?.unclaimableNames ?? []
-        if groups[index].isFIFO {
-            guard let slot = groups[index].unclaimed?.first(.normal)?.slot, slots[slot].isReady, slots[slot].priority == priority
-            else { return nil }
-            return name.map { $0 == slots.name(of: slot) } ?? !paused.contains(slots.name(of: slot)) ? slot : nil
+        let isFIFO = groups[index].isFIFO
+        let first: Slot?
+        if isFIFO, groups[index].inherited.ready == 0 {
+            first = nil
+        } else if let name {
+            let queue = groups.queue(GroupQueue.Key(hashedName: HashedText(name), group: index, priority: priority))
+            first = (isFIFO ? queue?.inherited : queue?.jobs)?.first(priority)?.slot
+        } else {
+            let heads = isFIFO ? groups[index].inherited.heads : groups[index].heads
+            first = heads?.first(priority) { paused.isEmpty || !paused.contains(slots.name(of: $0.slot)) }?.slot
         }
-        if let name {
-            let key = GroupQueue.Key(hashedName: HashedText(name), group: index, priority: priority)
-            return groups.queue(key)?.jobs?.first(priority)?.slot
-        }
-        return groups[index].heads?.first(priority) { paused.isEmpty || !paused.contains(slots.name(of: $0.slot)) }?.slot
+        guard isFIFO, let oldest = groups[index].unclaimed?.first(.normal)?.slot, slots[oldest].isReady,
+            slots[oldest].priority == priority
+        else { return first }
+        let fits = name.map { $0 == slots.name(of: oldest) } ?? !paused.contains(slots.name(of: oldest))
+        return fits ? earlier(first, oldest) : first
     }
 
     /// A group from which the claim can get a job. Without a name, it is the one whose turn it is.
     func openGroup(on board: BoardIndex, _ priority: JobPriority, named name: String?) -> GroupTurn? {
-        groups.firstTurn(on: board, priority, named: name) { name == nil || next(in: $0.group, priority, named: name) != nil }
+        groups.earliestTurn(on: board, priority) { least in
+            groups.firstTurn(like: least, named: name) { name == nil || next(in: $0.group, priority, named: name) != nil }
+        }
     }
 
     /// The group whose turn it is, for a read: it can't correct the old passes in `byName`, so it looks past them. Examines
-    /// at most `pageScan` open groups.
+    /// about `pageScan` open groups at most.
     func groupInTurn(on board: BoardIndex, _ priority: JobPriority, named name: String?) -> GroupTurn? {
         guard let name else { return openGroup(on: board, priority, named: nil) }
-        var best = nil as GroupTurn?
         var left = limits.pageScan
-        _ = groups.firstTurn(on: board, priority, named: name) { listed in
-            // Passes only rise, so no later entry can be better.
-            if let best, best < listed { return true }
-            guard next(in: listed.group, priority, named: name) != nil else { return false }
-            let current = groups[listed.group].turn(priority, index: listed.group)
-            best = min(best ?? current, current)
-            left = left - 1
-            return left <= 0
+        return groups.earliestTurn(on: board, priority) { least in
+            var best = nil as GroupTurn?
+            _ = groups.firstTurn(like: least, named: name) { listed in
+                // Passes only rise, so no later entry can be better.
+                if let best, best < listed { return true }
+                guard next(in: listed.group, priority, named: name) != nil else { return false }
+                let current = groups[listed.group].turn(priority, index: listed.group)
+                best = min(best ?? current, current)
+                left = left - 1
+                return left <= 0
+            }
+            return best
         }
-        return best
     }
 
     /// The job for a claim on a board with groups. `ungrouped`: the first fitting job without a group.
@@ -106,7 +116,7 @@ extension BoardMachine {
     }
 
     func comesAfterUngrouped(_ turn: GroupTurn) -> Bool {
-        groups.clock(of: turn.board)?.ungrouped[Int(turn.priority.rawValue)] ?? 0 <= turn.pass
+        groups.clock(of: turn.board)?.ungrouped[Int(turn.priority.rawValue)] ?? 0 <= groups.boardPass(of: turn)
     }
 
     /// Counts the claim of a job that is still ready, on a board with groups.

@@ -7,19 +7,12 @@ extension BoardMachine {
     @inline(__always)
     func group(of slot: Slot) -> GroupIndex? { slots[slot].extras?.values.group == nil ? nil : groups.index(ofJob: slot) }
 
-    func rule(for group: String, on board: BoardIndex) -> GroupRule? {
-        boards[board].policy.flatMap { GroupRule.first(of: $0.values.groups, for: group) }
-    }
-
-    private func sharedRule(for group: String, on board: BoardIndex) -> Group.Rule? {
-        guard let policy = boards[board].policy else { return nil }
-        return GroupRule.index(in: policy.values.groups, for: group).map { policy.groupRules[$0] }
-    }
+    func rule(for group: String, on board: BoardIndex) -> Group.Rule? { boards[board].policy?.values.groups.rule(for: group) }
 
     /// Adds a group, under the policy that applies to it.
     mutating func add(_ group: Group) -> GroupIndex {
         let index = groups.add(group)
-        groups.setRule(sharedRule(for: group.name, on: group.board), of: index)
+        groups.setRule(rule(for: group.name, on: group.board), of: index)
         boards[group.board].flow.groups += 1
         return index
     }
@@ -34,10 +27,16 @@ extension BoardMachine {
         }
         // A child goes before the callers that wait for it.
         let lead = UInt64(slots[slot].lead)
-        groups.move(job: slot, inLineAt: (UInt64(JobCaller.longestLead) - lead) << 58 | position, from: old, to: new)
+        let isInherited = slots[slot].isGroupInherited
+        let place = (UInt64(JobCaller.longestLead) - lead) << 58 | position
+        groups.move(job: slot, inLineAt: place, isInherited: isInherited, from: old, to: new)
         let index = groups.index(ofJob: slot)
         offer(index)
+        if old == .claimed, new == .complete, format.has(.groupSuccesses) {
+            batches[GroupKey(board: board, name: name)]?.successes += 1
+        }
         guard old != nil, groups[index].jobCount == 0 else { return }
+        guard !isInherited else { return dropGroupIfUnused(index) }
         let source = DependencySource.group(groups[index].serial)
         // While a large batch is restored, its workers empty it again and again. That is no news to dependants in the trash.
         let isNews =
@@ -49,7 +48,8 @@ extension BoardMachine {
 
     /// A group stays until its claims are paid for, or a tenant could beat its rate by emptying it.
     func isUnused(group index: GroupIndex) -> Bool {
-        groups[index].jobCount == 0 && groups[index].trashed == 0 && groups[index].pace.due == nil
+        groups[index].jobCount == 0 && groups[index].trashed == 0 && groups[index].limits.pace.due == nil
+            && groups[index].inherited.isEmpty && groups[index].limits.pause == nil
             && !dependencies.hasDependants(.group(groups[index].serial))
     }
 
@@ -66,11 +66,13 @@ extension BoardMachine {
     // MARK: Rates
 
     func timer(ofGroup index: GroupIndex) -> Timer? {
-        groups[index].pace.due.map { Timer(deadline: $0, position: groups[index].serial, owner: .group(index)) }
+        let end = groups[index].limits.pause?.until?.milliseconds
+        let due = groups[index].limits.pace.due.map { min($0, end ?? $0) } ?? end
+        return due.map { Timer(deadline: $0, position: groups[index].serial, owner: .group(index)) }
     }
 
     mutating func updatePace(of index: GroupIndex, countingClaim: Bool = false) {
-        guard !groups[index].rates.isEmpty || groups[index].pace.due != nil else { return }
+        guard !groups[index].rates.isEmpty || groups[index].limits.pace.due != nil else { return }
         if let timer = timer(ofGroup: index) { timers.remove(timer) }
         groups.updatePace(of: index, at: now, countingClaim: countingClaim)
         if let timer = timer(ofGroup: index) { timers.insert(timer) }
@@ -78,6 +80,7 @@ extension BoardMachine {
 
     /// To be called before an unstarted claim ends, or a worker that lacks the task could use up a slow rate.
     mutating func refundClaim(of slot: Slot) {
+        if !groups.shared.isEmpty, let start = slots[slot].claimedOn { chargeSharedRates(for: slot, refundingClaimAt: start) }
         guard let index = group(of: slot), format.has(.rateRefunds) else { return }
         groups.refundClaim(of: index, at: slots[slot].lastModified, now: now)
         updatePace(of: index)
@@ -88,74 +91,6 @@ extension BoardMachine {
         updatePace(of: index)
         offer(index)
         dropGroupIfUnused(index)
-    }
-
-    // MARK: Policies
-
-    /// The board's policies after a command; nil if it changes nothing. Throws `invalid_argument` or `overloaded`.
-    func rulesToBe(on board: String, _ pattern: String, _ policy: GroupPolicy, resets: Bool) throws(JobboardError) -> [GroupRule]?
-    {
-        let index = boards.indexes[board]
-        var rules = groupRules(on: board)
-        if let offset = rules.firstIndex(where: { $0.pattern.hasSameBytes(as: pattern) }) {
-            let old = rules[offset]
-            rules[offset] = GroupRule(pattern: old.pattern, policy: resets ? policy : policy.filled(from: old.policy))
-            return rules[offset] == old ? nil : rules
-        }
-        guard rules.count < limits.groupRules else {
-            throw JobboardError(
-                .invalidArgument, "a board can have at most \(limits.groupRules) group policies; delete one first")
-        }
-        if index == nil { try checkRoomForBoard() }
-        try checkRoomForPolicy(index)
-        let offset = rules.firstIndex { pattern.utf8.lexicographicallyPrecedes($0.pattern.utf8) } ?? rules.count
-        rules.insert(GroupRule(pattern: pattern, policy: policy), at: offset)
-        return rules
-    }
-
-    /// Throws `not_found`.
-    func rules(on board: String, without pattern: String) throws(JobboardError) -> [GroupRule] {
-        let rules = groupRules(on: board)
-        guard rules.contains(where: { $0.pattern.hasSameBytes(as: pattern) }) else {
-            throw JobboardError(.notFound, "board \(board) has no policy for groups '\(pattern)'")
-        }
-        return rules.filter { !$0.pattern.hasSameBytes(as: pattern) }
-    }
-
-    func groupRules(on board: String) -> [GroupRule] {
-        boards.indexes[board].flatMap { boards[$0].policy?.values.groups } ?? []
-    }
-
-    mutating func setRules(_ rules: [GroupRule], on name: String, changing pattern: String, into events: inout [JobEvent]) {
-        let board = boardForPost(name)
-        emit(.changed, ofBoard: board, reason: "group \(pattern)", into: &events)
-        changePolicy(of: board) { $0.groups = rules }
-        let most = format.has(.fairShares) ? limits.groupsAtOnce : .max
-        let matches = matching(pattern, on: board, limit: most)
-        for entry in matches { followPolicy(entry) }
-        if matches.count == most { schedule(DeferredWork(.whole, .regroup, on: board)) }
-        reopen(board)
-        dropIfEmpty(board)
-    }
-
-    private mutating func followPolicy(_ entry: SortedName) {
-        groups.setRule(sharedRule(for: entry.name, on: entry.board), of: entry.index)
-        reconsider(group: entry.index)
-    }
-
-    /// Gives the next group of a board the policy that now applies to it. Returns what is left to do.
-    mutating func regroup(_ work: DeferredWork) -> DeferredWork? {
-        let entries = matching("*", on: work.board, from: work.name, limit: 2)
-        guard let entry = entries.first else { return nil }
-        let rule = sharedRule(for: entry.name, on: entry.board)
-        if groups[entry.index].rule?.value != rule?.value {
-            groups.setRule(rule, of: entry.index)
-            reconsider(group: entry.index)
-            reopen(entry.board)
-        }
-        var rest = work
-        rest.name = entries[entries.count - 1].name
-        return entries.count > 1 ? rest : nil
     }
 
     /// The groups that a pattern matches, by name.

@@ -9,6 +9,8 @@ struct GroupQueue: Sendable {
     }
 
     var jobs: NamedJobs?
+    /// Those of them that have inherited the group.
+    var inherited: NamedJobs?
     /// Its entry in `GroupTable.byName`, whose pass may be out of date: lower than the group's.
     var listing: GroupTurn?
 }

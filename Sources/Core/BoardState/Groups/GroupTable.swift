@@ -13,7 +13,7 @@ struct GroupTable: Sendable {
     private(set) var names = SortedPages<SortedName>()
     /// The accounted size.
     private(set) var bytes = 0
-    /// Exactly the groups from which a claim of any name can get a job.
+    /// Exactly the groups from which a claim of any name can get a job, unless a shared limit is in the way.
     private var open = SortedPages<GroupTurn>()
     /// The queues that are not in their group's record.
     private var otherQueues = SplitDictionary<GroupQueue.Key, GroupQueue>()
@@ -23,6 +23,8 @@ struct GroupTable: Sendable {
     private var clocks: [BoardIndex: GroupClock] = [:]
     /// The turn of the group whose job is being changed. Nil between commands.
     private var keptTurn: GroupTurn?
+    /// For the boards that have any.
+    var shared: [BoardIndex: SharedGroupLimits] = [:]
 
     var count: Int { names.count }
 
@@ -39,6 +41,7 @@ struct GroupTable: Sendable {
         indexes[GroupKey(board: group.board, name: group.name)] = index
         names.insert(SortedName(board: group.board, name: group.name, index: index))
         bytes += group.cost
+        if !shared.isEmpty { self[index].limits.sharedLimit = shared[group.board]?.innermost(for: group.name) ?? 0 }
         return index
     }
 
@@ -50,21 +53,29 @@ struct GroupTable: Sendable {
         bytes -= group.cost
         self[index] = .vacant
         free.append(index)
-        if isLast { clocks[group.board] = nil }
+        guard isLast else { return }
+        clocks[group.board] = nil
+        shared[group.board]?.resetClocks()
     }
 
-    mutating func setRule(_ rule: Group.Rule?, of index: GroupIndex) { self[index].rule = rule }
+    mutating func setRule(_ rule: Group.Rule?, of index: GroupIndex) { self[index].limits.rule = rule }
+
+    mutating func setPause(_ pause: GroupPause?, of index: GroupIndex) {
+        bytes -= self[index].cost
+        self[index].limits.pause = pause
+        bytes += self[index].cost
+    }
 
     mutating func updatePace(of index: GroupIndex, at now: JobTimestamp, countingClaim: Bool) {
         let rates = self[index].rates
-        if countingClaim { self[index].pace.count(claimAt: now, rates) }
-        self[index].pace.update(at: now, rates)
+        if countingClaim { self[index].limits.pace.count(claimAt: now, rates) }
+        self[index].limits.pace.update(at: now, rates)
     }
 
     /// `updatePace` must follow.
     mutating func refundClaim(of index: GroupIndex, at time: JobTimestamp, now: JobTimestamp) {
         let rates = self[index].rates
-        self[index].pace.refund(claimAt: time, now: now, rates)
+        self[index].limits.pace.refund(claimAt: time, now: now, rates)
     }
 
     // MARK: Jobs
@@ -74,6 +85,13 @@ struct GroupTable: Sendable {
 
     func nameHash(ofJob slot: Slot) -> UInt32 { ofJobs[slot.offset / Self.jobsPerPage][slot.offset % Self.jobsPerPage].nameHash }
 
+    /// The oldest job of a `fifo` group, if this job of that group has to wait for it.
+    func jobAhead(of slot: Slot, in slots: borrowing JobSlots) -> Slot? {
+        let index = index(ofJob: slot)
+        guard self[index].isFIFO, !slots[slot].isGroupInherited else { return nil }
+        return (self[index].unclaimed?.first(.normal)?.slot).flatMap { $0 == slot ? nil : $0 }
+    }
+
     mutating func assign(job slot: Slot, named name: String, to index: GroupIndex) {
         let (page, offset) = slot.offset.quotientAndRemainder(dividingBy: Self.jobsPerPage)
         if page >= ofJobs.count { ofJobs += repeatElement([], count: page + 1 - ofJobs.count) }
@@ -82,21 +100,60 @@ struct GroupTable: Sendable {
     }
 
     /// Follows a job's change of state. `old` is nil for a new job, `new` for one that is purged.
-    mutating func move(job slot: Slot, inLineAt position: UInt64, from old: JobState?, to new: JobState?) {
+    mutating func move(job slot: Slot, inLineAt position: UInt64, isInherited: Bool, from old: JobState?, to new: JobState?) {
         let index = index(ofJob: slot)
         let entry = NamedEntry(position: position, slot: slot, priority: .normal)
-        switch old {
-        case .unclaimed: self[index].unclaimed.remove(entry)
-        case .claimed: self[index].claimed.remove(entry)
-        case .trashed: self[index].trashed -= 1
-        case .complete, nil: break
+        if old == .claimed { self[index].claimed.remove(entry) }
+        if new == .claimed { self[index].claimed.insert(entry) }
+        guard !isInherited else {
+            self[index].inherited.count(old, -1)
+            return self[index].inherited.count(new, 1)
         }
-        switch new {
-        case .unclaimed: self[index].unclaimed.insert(entry)
-        case .claimed: self[index].claimed.insert(entry)
-        case .trashed: self[index].trashed += 1
-        case .complete, nil: break
+        if old == .unclaimed { self[index].unclaimed.remove(entry) }
+        if new == .unclaimed { self[index].unclaimed.insert(entry) }
+        self[index].trashed += (new == .trashed ? 1 : 0) - (old == .trashed ? 1 : 0)
+    }
+
+    // MARK: Shared limits
+
+    mutating func addSharedLimit(_ limit: SharedGroupLimit, on board: BoardIndex) -> SharedGroupLimits.Number {
+        bytes += StateCost.sharedLimit
+        return shared[board, default: SharedGroupLimits()].add(limit)
+    }
+
+    mutating func removeSharedLimit(_ number: SharedGroupLimits.Number, on board: BoardIndex) {
+        bytes -= StateCost.sharedLimit
+        shared[board]?.remove(number)
+        if shared[board]?.numbers.isEmpty == true { shared[board] = nil }
+    }
+
+    /// Puts a group under another shared limit, where it lines up afresh. `queues`: all that it has.
+    mutating func move(_ index: GroupIndex, under number: SharedGroupLimits.Number, queues: [GroupQueue.Key]) {
+        let listed = self[index].listed
+        for priority in JobPriority.allCases { setOpen(index, priority, false) }
+        countUnderSharedLimit(index, -1)
+        self[index].limits.sharedLimit = number
+        countUnderSharedLimit(index, 1)
+        for priority in JobPriority.allCases where self[index].passes[Int(priority.rawValue)] != 0 {
+            setPass(of: index, priority, to: firstPass(of: index, priority))
+            setOpen(index, priority, listed & 1 << priority.rawValue != 0)
         }
+        for key in queues where queue(key)?.listing != nil { list(key, as: self[index].turn(key.priority, index: index)) }
+    }
+
+    private mutating func countUnderSharedLimit(_ index: GroupIndex, _ sign: Int) {
+        let board = self[index].board
+        let number = self[index].limits.sharedLimit
+        let claimed = self[index].claimed?.count ?? 0
+        let offered = self[index].offered
+        shared[board]?.countClaims(sign * claimed, under: number)
+        shared[board]?.countOffered(sign * offered, under: number)
+    }
+
+    /// Whether the group, and the shared limits above it, allow a claim.
+    func admits(_ index: GroupIndex) -> Bool {
+        self[index].isOpen
+            && (self[index].limits.sharedLimit == 0 || shared[self[index].board]?.isOpen(self[index].limits.sharedLimit) == true)
     }
 
     // MARK: Queues
@@ -124,6 +181,17 @@ struct GroupTable: Sendable {
         } else if self[key.group].heads?.count ?? 0 > Self.hiddenQueues {
             setListed(key, true)
         }
+    }
+
+    /// To be called first, for a job that has inherited its group.
+    mutating func updateInherited(_ key: GroupQueue.Key, _ entry: NamedEntry, isReady: Bool) {
+        let old = queue(key)?.inherited?.first(key.priority)
+        changeQueue(key) { if isReady { $0.inherited.insert(entry) } else { $0.inherited.remove(entry) } }
+        let new = queue(key)?.inherited?.first(key.priority)
+        self[key.group].inherited.ready += isReady ? 1 : -1
+        guard new != old else { return }
+        if let new { self[key.group].inherited.heads.insert(new) }
+        if let old { self[key.group].inherited.heads.remove(old) }
     }
 
     /// Changes a queue, which is created if there is none.
@@ -159,7 +227,11 @@ struct GroupTable: Sendable {
         let lane = Int(priority.rawValue)
         var clock = clocks[board] ?? GroupClock()
         if let index {
-            setPass(of: index, priority, to: clock.serve(self[index].passes[lane], priority, stride: self[index].stride))
+            let pass = self[index].passes[lane]
+            let stride = self[index].stride
+            let number = self[index].limits.sharedLimit
+            let next = number == 0 ? nil : shared[board]?[number].serve(pass, priority, stride: stride, board: &clock)
+            setPass(of: index, priority, to: next ?? clock.serve(pass, priority, stride: stride))
         } else {
             let pass = clock.serve(clock.ungrouped[lane], priority, stride: GroupTurn.fullStride)
             clock.ungrouped[lane] = pass
@@ -167,15 +239,31 @@ struct GroupTable: Sendable {
         clocks[board] = clock
     }
 
+    /// A turn's pass in the virtual time of its board.
+    func boardPass(of turn: GroupTurn) -> UInt64 {
+        guard turn.sharedLimit != 0, let lag = shared[turn.board]?[turn.sharedLimit].lag else { return turn.pass }
+        return turn.pass &+ lag[Int(turn.priority.rawValue)]
+    }
+
+    /// For turns of the same board and priority.
+    func goesFirst(_ one: GroupTurn, _ other: GroupTurn) -> Bool {
+        (boardPass(of: one), one.serial) < (boardPass(of: other), other.serial)
+    }
+
     /// A group that becomes busy goes behind those that wait for their turn, and before those that have just had it.
+    private func firstPass(of index: GroupIndex, _ priority: JobPriority) -> UInt64 {
+        let number = self[index].limits.sharedLimit
+        let now = number == 0 ? clocks[self[index].board]?.now : shared[self[index].board]?[number].clock
+        return (now?[Int(priority.rawValue)] ?? 0) &+ self[index].stride - 1
+    }
+
     private mutating func startOrEndTurns(of index: GroupIndex, _ priority: JobPriority) {
         let lane = Int(priority.rawValue)
         if self[index].heads?.first(priority) == nil {
             setPass(of: index, priority, to: 0)
         } else if self[index].passes[lane] == 0 {
-            let now = clocks[self[index].board]?.now[lane] ?? 0
             let kept = keptTurn.flatMap { $0.group == index && $0.priority == priority ? $0.pass : nil }
-            setPass(of: index, priority, to: kept ?? now &+ self[index].stride - 1)
+            setPass(of: index, priority, to: kept ?? firstPass(of: index, priority))
         }
     }
 
@@ -187,12 +275,22 @@ struct GroupTable: Sendable {
 
     // MARK: The indexes for claims
 
-    /// The first turn that meets a condition: of the open groups, or with a name, of those that are listed under it.
-    func firstTurn(
-        on board: BoardIndex, _ priority: JobPriority, named name: String? = nil, where fits: (GroupTurn) -> Bool = { _ in true }
-    ) -> GroupTurn? {
-        guard let name else { return open.first(board, priority, where: fits) }
-        return byName[BoardKey(board: board, key: name)]?.first(board, priority, where: fits)
+    /// The earliest of the turns that `pick` finds: one outside all shared limits, and one under each that allows a claim.
+    @inline(__always)
+    func earliestTurn(on board: BoardIndex, _ priority: JobPriority, _ pick: (_ least: GroupTurn) -> GroupTurn?) -> GroupTurn? {
+        var best = pick(GroupTurn(board: board, priority: priority))
+        guard !shared.isEmpty, let limits = shared[board] else { return best }
+        for number in limits.numbers where limits.isOpen(number) {
+            guard let turn = pick(GroupTurn(board: board, priority: priority, sharedLimit: number)) else { continue }
+            if best.map({ goesFirst(turn, $0) }) ?? true { best = turn }
+        }
+        return best
+    }
+
+    /// The first turn like `least` that meets a condition: of the open groups, or with a name, of those that are listed under it.
+    func firstTurn(like least: GroupTurn, named name: String?, where fits: (GroupTurn) -> Bool) -> GroupTurn? {
+        guard let name else { return open.first(like: least, where: fits) }
+        return byName[BoardKey(board: least.board, key: name)]?.first(like: least, where: fits)
     }
 
     mutating func setOpen(_ index: GroupIndex, _ priority: JobPriority, _ isOpen: Bool) {
@@ -204,7 +302,12 @@ struct GroupTable: Sendable {
     }
 
     /// Counts again how many of the group's jobs claims may get.
-    mutating func updateOffered(of index: GroupIndex) { self[index].offered = self[index].offerable }
+    mutating func updateOffered(of index: GroupIndex) {
+        let step = self[index].offerable - self[index].offered
+        self[index].offered += step
+        let number = self[index].limits.sharedLimit
+        if number != 0, step != 0, case let board = self[index].board { shared[board]?.countOffered(step, under: number) }
+    }
 
     mutating func setListed(_ key: GroupQueue.Key, _ isListed: Bool) {
         guard (queue(key)?.listing != nil) != isListed else { return }

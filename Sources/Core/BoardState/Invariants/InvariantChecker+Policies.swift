@@ -60,6 +60,7 @@ extension InvariantChecker {
         expected += groups.names.all.compactMap { machine.timer(ofGroup: $0.index) }
         for board in boards.indices {
             expected += boards[board].policy?.values.pauses.compactMap { machine.timer(of: $0, on: board) } ?? []
+            expected += groups.shared[board]?.numbers.compactMap { machine.timer(ofSharedLimit: $0, on: board) } ?? []
             if let end = boards[board].cleanup.memoryEnd { expected.append(machine.timer(.memory, end, ofBoard: board)) }
             if let sweep = boards[board].cleanup.sweep { expected.append(machine.timer(.trash, sweep.due, ofBoard: board)) }
         }

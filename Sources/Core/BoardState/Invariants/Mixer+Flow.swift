@@ -21,6 +21,23 @@ extension Mixer {
             combine(passes)
             for index in 0..<GroupPace.maxRates { combine(UInt64(bitPattern: pace.paidAt[index])) }
             combine(pace.due.map(JobTimestamp.init))
+        case .sharedLimit(let board, let limit):
+            combine(UInt64(board))
+            combine(limit.rule)
+            combine(limit.serial)
+            combine(limit.clock)
+            combine(limit.lag)
+            for index in 0..<GroupPace.maxRates { combine(UInt64(bitPattern: limit.pace.spacing.paidAt[index])) }
+            combine(limit.pace.spacing.due.map(JobTimestamp.init))
+            for window in limit.pace.windows {
+                combine(UInt64(window.claims.count))
+                for claims in window.claims { combine(UInt64(bitPattern: claims.time) << 20 ^ UInt64(claims.count)) }
+            }
+        case .pause(let board, let group, let pause):
+            combine(UInt64(board))
+            combine(group)
+            combine(pause.reason)
+            combine(pause.until)
         case .clock(let board, let clock):
             combine(UInt64(board))
             combine(clock.now)

@@ -45,6 +45,6 @@ extension Mixer {
             combine("max_bytes")
             combine(number: most)
         }
-        for rule in values.groups { combine(rule) }
+        for rule in values.groups.all { combine(rule) }
     }
 }

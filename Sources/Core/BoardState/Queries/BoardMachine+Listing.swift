@@ -50,6 +50,7 @@ extension BoardMachine {
         } else if let board = query.filter.board, board != query.board {
             throw JobboardError(.invalidArgument, "the filter names board \(board), but the list is of board \(query.board)")
         }
+        try format.require(filter: query.filter)
         if query.isStored, let refusal = query.filter.refusalForStoredJobs { throw refusal }
         return try query.cursor.map { cursor throws(JobboardError) in try PageEnd(cursor, of: query) }
     }
@@ -105,7 +106,7 @@ private struct PageBuilder {
     init(query: JobsQuery, _ limits: BoardLimits, position: UInt64, now: JobTimestamp) {
         self.query = query
         self.limits = limits
-        states = query.filter.states.isEmpty ? [.unclaimed, .claimed] : query.filter.states
+        states = query.filter.listedStates
         matcher = FilterMatcher(query.filter, now: now)
         scansLeft = limits.pageScan
         bytesLeft = limits.pageBytes

@@ -96,7 +96,7 @@ extension BoardMachine {
             let first = firstReady(named: name, in: .names, board, priority)
             ungrouped = earlier(ungrouped, first)
             guard boards[board].flow.groups > 0, let own = currentTurn(on: board, priority, named: name) else { continue }
-            if let turn, turn < own { continue }
+            if let turn, groups.goesFirst(turn, own) { continue }
             grouped = earlier(turn?.group == own.group ? grouped : nil, next(in: own.group, priority, named: name))
             turn = own
         }

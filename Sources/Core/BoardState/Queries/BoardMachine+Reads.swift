@@ -42,7 +42,7 @@ extension BoardMachine {
     package func claimableCount(board: String) -> Int {
         guard let board = boards.indexes[board] else { return 0 }
         if let policy = boards[board].policy, policy.stopsClaims(of: nil) { return 0 }
-        return boards[board].ready - boards[board].flow.limited
+        return boards[board].ready - limitedCount(on: board)
     }
 
     /// Whether any job on the board can be claimed now. May be true although the names of all ready jobs are paused, while this
@@ -50,7 +50,7 @@ extension BoardMachine {
     package func hasClaimableJob(board: String) -> Bool {
         guard claimableCount(board: board) > 0, let board = boards.indexes[board] else { return false }
         guard let unpaused = boards[board].unpaused, unpaused.isComplete else { return true }
-        return !unpaused.names.isEmpty || JobPriority.allCases.contains { groups.firstTurn(on: board, $0) != nil }
+        return !unpaused.names.isEmpty || JobPriority.allCases.contains { openGroup(on: board, $0, named: nil) != nil }
     }
 
     /// The accounted size of a board's jobs that have begun, or that others wait for.

@@ -57,6 +57,12 @@ struct BatchTable: Sendable {
         }
     }
 
+    /// For a group without jobs, whose board may have been removed.
+    func successes(of group: String, on board: BoardIndex?, named name: String) -> UInt64 {
+        let key = GroupKey(board: board ?? .nowhere, name: group)
+        return ((board == nil ? nil : self[key]) ?? records[GroupKey(shelved: key, of: name)])?.successes ?? 0
+    }
+
     func idleCount(on board: BoardIndex) -> Int { idle[board]?.count ?? 0 }
 
     /// Whether the board may have forgotten a batch that still counts. `isOpen`: one that could get further parts.
@@ -179,6 +185,8 @@ package struct Batch: Sendable, Equatable {
     /// Of the parts that were purged from the trash: the highest number, and the latest position at which one was trashed.
     package var lastPurged: UInt64 = 0
     package var lastPurgedFailure: UInt64 = 0
+    /// How many of the group's jobs were consumed, in all its batches. It is kept here since this outlasts the group.
+    package var successes: UInt64 = 0
     /// Since when the group has no jobs, in milliseconds of log time; nil while it exists.
     package var idleSince: Int64?
 

@@ -35,6 +35,7 @@ extension BoardMachine {
         values.after = []
         values.maxDelayMilliseconds = nil
         values.parents = nil
+        values.inheritsNothing = false
         for named in new.after {
             // A holder that comes later in the post has no position yet.
             let holder = (holders[named]?.job).flatMap { $0.position > 0 || slots.find($0.id, on: board) != nil ? $0 : nil }
@@ -56,8 +57,18 @@ extension BoardMachine {
         parents.batch = awaited.map { range(of: GroupKey(board: board, name: $0), isMet: values.afterGroup == nil) }
         parents.poster = poster.map { JobExtras.Dependency(id: slots[$0].id, position: slots[$0].position) }
         if parents != JobParents() { values.parents = parents }
-        values.part = values.group.map { nextPart(of: GroupKey(board: board, name: $0)) }
+        values.part = values.ownGroup.map { nextPart(of: GroupKey(board: board, name: $0)) }
+        if values.isGroupInherited, let group = values.group { keepBatch(of: GroupKey(board: board, name: group)) }
         return JobExtras(values)
+    }
+
+    /// To be called before the next event creates a group without giving it a part.
+    mutating func keepBatch(of key: GroupKey) {
+        guard groups.find(key.name, on: key.board) == nil else { return }
+        batches.unshelve(key, ofBoard: boards[key.board].name, at: now, most: limits.idleBatches)
+        var batch = batches[key] ?? newBatch(key, series: (lastPosition + 1) << 1)
+        batch.idleSince = nil
+        batches[key] = batch
     }
 
     /// A group that exists without a count is from before format 3.

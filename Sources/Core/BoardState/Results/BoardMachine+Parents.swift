@@ -59,7 +59,7 @@ extension BoardMachine {
             try steps(
                 of: job, from: Int(clamping: try Self.number(in: cursor)), limit: bounded(limit),
                 stored: stored.filter { $0.fate == .complete }.map(\.job), at: time)
-        case .groups, .schedules, .schedule, .times: fatalError("\(query) is not about a job")
+        case .groups, .policies, .schedules, .schedule, .times: fatalError("\(query) is not about a job")
         }
     }
 

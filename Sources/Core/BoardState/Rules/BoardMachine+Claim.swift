@@ -7,7 +7,7 @@ extension BoardMachine {
             if let policy = boards[slots[slot].board].policy, let pause = policy.pause(of: .claims, slots.name(of: slot)) {
                 throw pausedError(slot, pause)
             }
-            if slots[slot].extras != nil, let error = limitedError(slot) { throw error }
+            if slots[slot].extras != nil || !groups.shared.isEmpty, let error = limitedError(slot) { throw error }
             return slot
         }
         let job = slots[slot]
@@ -48,6 +48,7 @@ extension BoardMachine {
         events: inout [JobEvent]
     ) {
         if boards[slots[slot].board].flow.groups > 0 { charge(for: slot) }
+        if !groups.shared.isEmpty { chargeSharedRates(for: slot) }
         leaveReady(slot)
         if let rare = slots[slot].rare, case .claimed? = rare.values.keyEnd { freeKey(slot) }
         move(slot, from: .unclaimed, to: .claimed)
@@ -114,6 +115,7 @@ extension BoardMachine {
 
     @inline(__always)
     private mutating func firstReady(for want: ClaimNext, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
+        if isAtSharedLimit(board) { return nil }
         guard want.minRank == 0 else { return firstRanked(for: want, board, priority) }
         var slot: Slot?
         if want.names.isEmpty {
@@ -140,6 +142,7 @@ extension BoardMachine {
         if let policy = boards[board].policy, policy.stopsClaims(of: want.name) { return false }
         guard want.names.isEmpty else { return want.names.contains { hasClaimable(want.narrowed(to: $0)) } }
         if firstAside(for: want, on: board) != nil { return true }
+        if isAtSharedLimit(board) { return false }
         for priority in JobPriority.allCases where want.includes(priority) {
             if boards[board].flow.groups > 0 {
                 if want.minRank > 0 {

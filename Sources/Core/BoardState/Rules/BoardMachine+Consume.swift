@@ -76,13 +76,14 @@ extension BoardMachine {
         // Insert the follow-ups before old jobs are forgotten, so that the board is not dropped in between.
         for index in steps.indices where steps[index].hasEffect {
             if steps[index].isNew {
-                _ = insert(followUps[index], on: board, poster: slot, holders: holders, events: &events)
+                _ = insert(followUps[index], on: board, descendingFrom: slot, holders: holders, events: &events)
             } else {
                 _ = carryOut(steps[index], followUps[index], on: name, [], &events)
             }
         }
         let successor = work?.values.workflow.flatMap { passOnSignals(of: $0.values, from: slot, into: &events) }
         if successor != nil || hasOutput(slot) { endOutput(of: slot, successor: successor) }
+        if work != nil { wakeNewerVersion(after: slot) }
         remember(slot)
         return job.rare == nil ? job : job.consumed(with: posted)
     }

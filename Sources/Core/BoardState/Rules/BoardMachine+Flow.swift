@@ -96,24 +96,29 @@ extension BoardMachine {
             let key = GroupKey(board: .nowhere, name: group)
             let found = board.flatMap { groups.find(group, on: $0) }
             if found == nil, added[key] == nil { newGroups += 1 }
-            added[key, default: 0] += 1
-            guard let most = board.flatMap({ rule(for: group, on: $0) })?.policy.maxJobs else { continue }
-            let stays = found.map { groups[$0].jobCount - ($0 == leaving.flatMap { self.group(of: $0) } ? 1 : 0) } ?? 0
+            added[key, default: 0] += job.isGroupInherited ? 0 : 1
+            guard !job.isGroupInherited, let board, let most = rule(for: group, on: board)?.value.policy.maxJobs else { continue }
+            let leaves = leaving.map { self.group(of: $0) == found && !slots[$0].isGroupInherited } ?? false
+            let stays = found.map { groups[$0].jobCount - (leaves ? 1 : 0) } ?? 0
             let room = bound(most) { found != nil && slots[$0].state != .complete && self.group(of: $0) == found }
             guard stays + added[key, default: 0] <= room else {
                 throw JobboardError(.quotaExceeded, "group \(group) on board \(name) would exceed its max_jobs of \(most)")
             }
         }
-        let own = board.map { boards[$0].flow.groups } ?? 0
-        guard newGroups == 0 || hasShare(of: limits.groups, all: groups.count, own: own, adding: newGroups) else {
-            throw JobboardError(.overloaded, "the cluster has \(groups.count) groups, and at most \(limits.groups) are allowed")
-        }
+        if newGroups > 0 { try checkRoom(forGroups: newGroups, on: board) }
         if !earlier.isEmpty, leaving == nil, caller == nil, let board { try checkPins(of: board) }
         guard !earlier.isEmpty, let board, let most = boards[board].policy?.settings.maxJobs else { return }
         let counts = boards[board].counts
         let count = counts.unclaimed + counts.claimed - (leaving == nil ? 0 : 1) + earlier.count
         guard count <= bound(most, isWithin: { slots[$0].board == board }) else {
             throw JobboardError(.quotaExceeded, "board \(name) would exceed its max_jobs of \(most)")
+        }
+    }
+
+    /// Throws `overloaded`.
+    func checkRoom(forGroups count: Int, on board: BoardIndex?) throws(JobboardError) {
+        guard hasShare(of: limits.groups, all: groups.count, own: board.map { boards[$0].flow.groups } ?? 0, adding: count) else {
+            throw JobboardError(.overloaded, "the cluster has \(groups.count) groups, and at most \(limits.groups) are allowed")
         }
     }
 

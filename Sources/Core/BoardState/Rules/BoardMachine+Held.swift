@@ -87,7 +87,11 @@ extension BoardMachine {
         becomeReadyOrWait(slot)
         let text = isUnstarted ? JobEvent.unstarted : failure
         emit(failure == nil ? .abandoned : .failed, slot, owner: owner, fence: fence, failure: text, into: &events)
-        expireIfOverdue(slot, into: &events)
+        if failure != nil, slots[slot].has(.isSuperseded) {
+            trashUnclaimed(slot, because: Self.superseded, into: &events)
+        } else {
+            expireIfOverdue(slot, into: &events)
+        }
         return job(in: slot).withoutBody
     }
 

@@ -54,7 +54,13 @@ extension BoardMachine {
     mutating func move(_ slot: Slot, from old: JobState?, to new: JobState) {
         boards[slots[slot].board].counts.move(from: old, to: new)
         boards.totals.move(from: old, to: new)
-        if slots[slot].extras != nil { moveInFlow(slot, from: old, to: new) }
+        // A job knows its group only between its first and its last move.
+        if old == .claimed, !groups.shared.isEmpty { countSharedClaim(of: slot, -1) }
+        if slots[slot].rare != nil {
+            moveVersion(slot, from: old, to: new)
+            moveInFlow(slot, from: old, to: new)
+        }
+        if new == .claimed, !groups.shared.isEmpty { countSharedClaim(of: slot, 1) }
         guard old != nil, new == .complete || new == .trashed, !dependencies.isEmpty else { return }
         scheduleVisit(of: .job(slots[slot].position), on: slots[slot].board, new == .complete ? .complete : .check)
     }
@@ -109,7 +115,7 @@ extension BoardMachine {
         if let moment = slots[slot].notBefore, moment > now {
             timers.insert(timer(.delay, moment, of: slot))
         } else {
-            becomeReady(slot)
+            becomeReadyAfterOlderVersions(slot)
         }
     }
 
@@ -171,6 +177,8 @@ extension BoardMachine {
         emit(.leaseExpired, slot, owner: owner, fence: fence, into: &events)
         if most > 0, counted >= most {
             trashUnclaimed(slot, because: Self.claimsLost, into: &events)
+        } else if slots[slot].has(.isSuperseded) {
+            trashUnclaimed(slot, because: Self.superseded, into: &events)
         } else {
             expireIfOverdue(slot, into: &events)
         }

@@ -39,6 +39,7 @@ extension BoardMachine {
         switch (job.onConflict, holder) {
         case (.same, .job(let slot)): return .known(slot)
         case (.same, .gone): return .gone
+        case (.supersede, _): return .new
         case (.replace, .job(let slot)) where slots[slot].hasWaited, (.extendDelay, .job(let slot)) where slots[slot].hasWaited:
             throw StoredRefusal(.keyOfRunningJob, ["\(id)"]).error
         case (.replace, .job(let slot)) where state == .unclaimed: return .replace(slot)
@@ -90,10 +91,14 @@ extension BoardMachine {
     /// The time of a key has come.
     mutating func endKey(_ timer: Timer, on board: BoardIndex) {
         guard let key = timedKeys.key(of: timer.position, on: board) else { fatalError("a key ends twice") }
-        timers.remove(timer)
-        timedKeys.remove(key)
-        boards[board].timedKeys -= 1
+        release(key)
         dropIfEmpty(board)
+    }
+
+    mutating func release(_ key: TimedKey) {
+        timers.remove(key.timer)
+        timedKeys.remove(key)
+        boards[key.board].timedKeys -= 1
     }
 
     // MARK: Changes to the job that holds the key

@@ -19,7 +19,7 @@ extension BoardMachine {
         guard slots[slot].isReady else { return nil }
         let job = slots[slot]
         if let policy = boards[slots[slot].board].policy, policy.stopsClaims(of: slots.name(of: slot)) { return nil }
-        if let group = group(of: slot), !allows(slot, in: group) { return nil }
+        guard group(of: slot).map({ allows(slot, in: $0) }) ?? !isAtSharedLimit(job.board) else { return nil }
         return ReadyJob(slot: slot, board: boardName(of: slot), name: slots.name(of: slot), priority: job.priority)
     }
 

@@ -97,10 +97,15 @@ extension BoardMachine {
 
     private func plan(_ command: FlowCommand, on board: String) throws(JobboardError) -> Plan {
         switch command {
-        case .setGroup(let pattern, let policy, let resets):
-            guard let rules = try rulesToBe(on: board, pattern, policy, resets: resets) else { return .noOp(.done) }
-            return .setGroupRules(rules, on: board, pattern: pattern)
-        case .deleteGroup(let pattern): return .setGroupRules(try rules(on: board, without: pattern), on: board, pattern: pattern)
+        case .setGroup(let pattern, let policy, let resets) where policy.together:
+            return try planSharedLimit(policy, for: pattern, on: board, resets: resets)
+        case .setGroup(let pattern, let policy, let resets): return try planRule(policy, for: pattern, on: board, resets: resets)
+        case .deleteGroup(let pattern): return try planDeletion(ofRule: pattern, on: board)
+        case .deleteSharedLimit(let pattern): return try planDeletion(ofSharedLimit: pattern, on: board)
+        case .pauseGroup(let group, let reason, let until, let milliseconds):
+            let end = milliseconds.map { now.adding(milliseconds: Int64(clamping: $0)) } ?? until
+            return try planPause(GroupPause(reason: reason, until: end), of: group, on: board)
+        case .resumeGroup(let group): return planResume(of: group, on: board)
         case .setSchedule(let schedule):
             return try isChange(schedule, on: board) ? .setSchedule(schedule, on: board) : .noOp(.done)
         case .deleteSchedule(let name): return .deleteSchedule(try knownSchedule(name, on: board).key)
@@ -170,7 +175,10 @@ extension BoardMachine {
         case .cancelBulk(let operation): return .other(.bulk(cancelBulk(operation, into: &events)))
         case .stepBulk(let operation, let changes): stepBulk(operation, changes: changes, into: &events)
         case .stepStoredPurge(let operation, let step): apply(step, to: operation, into: &events)
-        case .setGroupRules(let rules, let board, let pattern): setRules(rules, on: board, changing: pattern, into: &events)
+        case .setGroupRule(let policy, let board, let pattern): setRule(policy, for: pattern, on: board, into: &events)
+        case .setSharedLimit(let policy, let board, let pattern): setSharedLimit(policy, for: pattern, on: board, into: &events)
+        case .pauseGroup(let group, let board, let new): pause(group: group, on: board, new, into: &events)
+        case .resumeGroup(let index): resume(group: index, into: &events)
         case .setSchedule(let schedule, let board): set(schedule, on: board, into: &events)
         case .deleteSchedule(let key): delete(schedule: key, into: &events)
         case .pauseSchedule(let key, let isPaused): pause(schedule: key, isPaused, into: &events)

@@ -55,7 +55,7 @@ extension BoardMachine {
         let board = boardForPost(name)
         guard jobs.count > 1 else { return .posted(jobs.lend(at: 0) { insert($0, on: board, events: &events) }, []) }
         let contents = NewJob.contents(of: jobs, on: boards[board].name)
-        let slots = jobs.indices.map { insert(jobs[$0], on: board, batchContent: contents[$0], events: &events) }
+        let slots = jobs.indices.map { insert(jobs[$0], on: board, content: contents[$0], events: &events) }
         return .posted(slots[0], Array(slots.dropFirst()))
     }
 
@@ -140,7 +140,9 @@ extension BoardMachine {
                 continue
             }
             let job = jobs[index]
-            var step = try plan(job, on: name, board: board, leaving: leaving, index, of: jobs.count)
+            // An earlier job that supersedes has taken the key from its holder.
+            let isTaken = !seenKeys.isEmpty && job.key.map { seenKeys[HashedText($0)] != nil } == true
+            var step = try plan(job, on: name, board: board, leaving: leaving, ignoresHolder: isTaken, index, of: jobs.count)
             let key = step.isNew ? job.key.map { HashedText($0) } : nil
             if let key, let earlier = seenKeys[key] {
                 guard job.onConflict == .same || format.has(.repeatedKeysInPost) && job.onConflict != .refuse else {
@@ -151,7 +153,9 @@ extension BoardMachine {
                     let values = [Self.which(index, of: jobs.count), "\(earlier + 1) of the same post", jobs[earlier].name]
                     throw StoredRefusal(.keyOfOtherName, values).error
                 }
-                step = job.onConflict == .same ? .same(earlier) : .amend(earlier, jobs[earlier].id)
+                if job.onConflict != .supersede {
+                    step = job.onConflict == .same ? .same(earlier) : .amend(earlier, jobs[earlier].id)
+                }
             }
             if step.isNew, let key { seenKeys[key] = index }
             steps.append(step)
@@ -191,7 +195,8 @@ extension BoardMachine {
 
     @inline(__always)
     private func plan(
-        _ job: NewJob, on name: String, board: BoardIndex?, leaving: Slot?, _ index: Int = 0, of count: Int = 1
+        _ job: NewJob, on name: String, board: BoardIndex?, leaving: Slot?, ignoresHolder: Bool = false, _ index: Int = 0,
+        of count: Int = 1
     ) throws(JobboardError) -> PostStep {
         if let board, let slot = slots.find(job.id, on: board) {
             guard slot != leaving else {
@@ -205,8 +210,9 @@ extension BoardMachine {
             return .gone
         }
         guard let key = job.key else { return .new }
-        if let board, let holder = holder(of: key, on: board, leaving: leaving) {
-            return try resolve(job, against: holder, Self.which(index, of: count))
+        if let board, !ignoresHolder, let holder = holder(of: key, on: board, leaving: leaving) {
+            let step = try resolve(job, against: holder, Self.which(index, of: count))
+            guard step.isNew else { return step }
         }
         if case .time(let end) = job.keyUntil, end <= now {
             throw JobboardError(
@@ -245,15 +251,22 @@ extension BoardMachine {
 
     /// Adds a new job to a board. The job's position is that of its POSTED event.
     ///
-    /// `poster`: the job whose follow-up or `on_trash` it is. `holders`: see `keyHolders`. `batchContent`: the hash of its
-    /// content, if it is one of a batch, whose plan has prefetched the ids.
+    /// `poster`: the job whose follow-up or `on_trash` it is. `holders`: see `keyHolders`. `content`: the hash of its content,
+    /// if it comes from a plan of several jobs, which has prefetched the ids.
     mutating func insert(
         _ new: NewJob, on board: BoardIndex, poster: Slot? = nil, caller: JobCaller? = nil, rank: UInt8 = 0,
-        holders: KeyHolders = [:], batchContent: UInt64? = nil, events: inout [JobEvent]
+        holders: KeyHolders = [:], content known: UInt64? = nil, events: inout [JobEvent]
     ) -> Slot {
-        let content = batchContent ?? new.content(on: boards[board].name)
+        let content = known ?? new.content(on: boards[board].name)
+        var older: JobExtras.OlderVersions?
+        if new.options != nil, new.onConflict.makesVersions {
+            older = supersedeVersions(before: new, on: board, caller: caller.flatMap { self.slot(of: $0.link) }, into: &events)
+        }
         let position = lastPosition + 1
         var rare = new.options == nil && poster == nil ? nil : rareFields(of: new, on: board, poster, holders)
+        if let older {
+            rare = RareFields.changing(rare) { $0.extras = JobExtras.changing($0.extras) { $0.olderVersions = older } }
+        }
         if let caller {
             rare = RareFields.changing(rare) { values in
                 values.extras = JobExtras.changing(values.extras) {
@@ -266,7 +279,7 @@ extension BoardMachine {
         }
         let slot = slots.insert(
             JobRecord(new, rare: rare, content: content, board: board, position: position, at: now), name: new.name,
-            details: new.details, key: key(for: new.details), isPrefetched: batchContent != nil)
+            details: new.details, key: key(for: new.details), isPrefetched: known != nil)
         slots.bytes += slots.cost(of: slot)
         countBytes(of: slot, 1)
         if let key = new.key { takeKey(key, for: slot) }

@@ -4,7 +4,7 @@ extension BoardMachine {
     package var nextWake: JobTimestamp? {
         let timer = timers.elements().first { timer in
             switch timer.owner {
-            case .job(_, .delay), .job(_, .expiry), .job(_, .step), .board(_, .pause), .group: true
+            case .job(_, .delay), .job(_, .expiry), .job(_, .step), .board(_, .pause), .board(_, .sharedRate), .group: true
             case .job(_, .lease), .job(_, .run), .board, .session: false
             }
         }
@@ -14,7 +14,7 @@ extension BoardMachine {
     /// It changes whenever workers may have something new to do. The end of a delay has no event, so claimable jobs count too.
     package var activity: UInt64 {
         boards.indexes.unorderedIndexes.reduce(lastPosition << 24) { sum, board in
-            sum &+ UInt64(max(0, boards[board].ready - boards[board].flow.limited))
+            sum &+ UInt64(max(0, boards[board].ready - limitedCount(on: board)))
         }
     }
 

@@ -45,7 +45,7 @@ extension BoardMachine {
                 sendToBack(slot)
                 if slots[slot].turn > lastPosition { emit(.changed, slot, into: &events) }
             }
-            becomeReady(slot)
+            becomeReadyAfterOlderVersions(slot)
         case .job(let slot, .expiry):
             disarmExpiry(slot)
             if slots[slot].state == .unclaimed { expire(slot, into: &events) }
@@ -57,7 +57,10 @@ extension BoardMachine {
         case .board(let board, .memory): return max(1, tendMemory(of: board))
         case .board(let board, .trash): return max(1, sweepTrash(of: board, into: &events))
         case .board(let board, .key): endKey(timer, on: board)
-        case .group(let index): reconsider(group: index)
+        case .board(let board, .sharedRate): endSharedWait(timer, on: board)
+        case .group(let index):
+            let isOver = groups[index].limits.pause?.until.map { $0 <= now } ?? false
+            if isOver { resume(group: index, into: &events) } else { reconsider(group: index) }
         }
         return 1
     }

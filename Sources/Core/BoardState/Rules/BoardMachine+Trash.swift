@@ -84,6 +84,7 @@ extension BoardMachine {
     func restorable(_ id: JobID, on board: String, hasReset: Bool = false) throws(JobboardError) -> Slot {
         let slot = try find(id, on: board)
         guard slots[slot].state == .trashed else { throw notTrashed(slot) }
+        if slots[slot].has(.isSuperseded) { throw StoredRefusal(.superseded, ["\(id)"]).error }
         if !hasReset, let hook = slots[slot].workflow?.values.hookJob {
             throw StoredRefusal(.hookHasFired, ["\(id)", "\(hook)"]).error
         }
@@ -93,8 +94,10 @@ extension BoardMachine {
         throw JobboardError(.duplicate, "job \(other) has the same key by now")
     }
 
-    /// Who has the key that a trashed job needs to come back; nil if it needs none, or if the key is free.
+    /// Who has the key that a trashed job needs to come back; nil if it needs none, or if the key is free. A superseded job
+    /// has lost it for good.
     func holderOfLostKey(_ slot: Slot) -> KeyHolder? {
+        if slots[slot].has(.isSuperseded) { return .gone(slots[slot].id) }
         guard let key = slots[slot].key, slots[slot].holdsKeyOnBoard else { return nil }
         return holder(of: key, on: slots[slot].board)
     }
@@ -157,6 +160,7 @@ extension BoardMachine {
         } else {
             let board = slots[slot].board
             lanes[lane(of: slot)].trash.remove(ordered(slot))
+            moveVersion(slot, from: .trashed, to: nil)
             moveInFlow(slot, from: .trashed, to: nil)
             scheduleVisit(of: .job(job.position), on: board, .check)
             if format.has(.purgedKeys), !timedKeys.isEmpty { timedKeys.notePurge(ofJobAt: job.position, on: board) }

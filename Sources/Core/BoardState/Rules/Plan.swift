@@ -52,7 +52,11 @@ enum Plan {
     indirect case stepStoredPurge(BulkOperation, StoredPurgeStep)
 
     // Groups and schedules
-    case setGroupRules([GroupRule], on: String, pattern: String)
+    /// Nil deletes it.
+    indirect case setGroupRule(GroupPolicy?, on: String, pattern: String)
+    indirect case setSharedLimit(GroupPolicy?, on: String, pattern: String)
+    case pauseGroup(String, on: String, GroupPause)
+    case resumeGroup(GroupIndex)
     indirect case setSchedule(Schedule, on: String)
     case deleteSchedule(BoardKey)
     case pauseSchedule(BoardKey, isPaused: Bool)

@@ -21,13 +21,15 @@ struct Timer: Sendable, Comparable {
         case trash = 6
         /// A key is free again.
         case key = 7
+        /// A shared rate allows claims again.
+        case sharedRate = 11
     }
 
     enum Owner: Sendable, Equatable {
         case job(Slot, OfJob)
         case session(SessionSlot)
         case board(BoardIndex, OfBoard)
-        /// A group may claim again, or has paid for its claims.
+        /// A group may claim again, has paid for its claims, or has reached the end of its pause.
         case group(GroupIndex)
 
         /// Timers with the same deadline fire in this order.
@@ -44,7 +46,7 @@ struct Timer: Sendable, Comparable {
     /// In milliseconds of log time.
     let deadline: Int64
     /// Identifies the owner permanently: the job's posting position, the session's id, or the position of the event with which
-    /// a pause or a board's policy began.
+    /// a pause, a shared limit or a board's policy began.
     let position: UInt64
     let owner: Owner
 

@@ -47,7 +47,7 @@ extension BoardMachine {
     }
 
     /// The `last_failure` of a failing job that was in the way of its schedule's next run.
-    package static let superseded = "superseded by a later run"
+    package static let supersededRun = "superseded by a later run"
 
     /// A job with `max_failures` ends on its own, so it stays unless the schedule has changed since.
     private mutating func supersedeFailingRun(of status: ScheduleStatus, _ key: BoardKey, into events: inout [JobEvent]) {
@@ -56,7 +56,7 @@ extension BoardMachine {
             status.schedule.overlap != .allow || slots[slot].key != nil && !slots[slot].keyIsFree,
             slots[slot].maxFailures == nil || slots[slot].position < status.revision
         else { return }
-        trashUnclaimed(slot, because: Self.superseded, into: &events)
+        trashUnclaimed(slot, because: Self.supersededRun, into: &events)
     }
 
     /// An attempt at a job has ended. Does nothing unless a schedule has posted it.

@@ -6,7 +6,7 @@ extension BoardLimits {
         guard (job.owner?.utf8.count ?? 0) <= nameBytes else { return false }
         guard let rare = job.rare?.values else { return true }
         return (1...nameBytes).contains(rare.key?.utf8.count ?? 1) && (rare.book?.name.utf8.count ?? 0) <= nameBytes
-            && (rare.lastFailure?.utf8.count ?? 0) <= max(failureBytes, BoardMachine.superseded.utf8.count)
+            && (rare.lastFailure?.utf8.count ?? 0) <= max(failureBytes, BoardMachine.supersededRun.utf8.count)
             && (rare.result?.count ?? Int(rare.movedResultBytes)) <= jsonBytes && (rare.progress?.count ?? 0) <= progressBytes
             && (rare.lastProgress?.count ?? 0) <= progressBytes && (rare.traceparent?.utf8.count ?? 0) <= nameBytes
             && (rare.followUps?.jobs.count ?? 0) <= postJobs && rare.tags.count <= tags

@@ -49,7 +49,7 @@ extension BoardMachine {
                 pauses: values.pauses, settings: values.settings, hasOwnMemory: values.hasOwnMemory, position: values.position)
             policy.memoryEnd = board.cleanup.memoryEnd
             policy.sweep = board.cleanup.sweep
-            policy.groups = values.groups
+            policy.groups = values.groups.all
             saved.policy = policy
         }
         try sink(.board(saved))

@@ -89,7 +89,8 @@ package struct BoardRestorer: Sendable {
         values.pauses = saved.pauses
         values.settings = saved.settings
         values.hasOwnMemory = saved.hasOwnMemory
-        values.groups = saved.groups
+        try check(saved.groups, of: machine.boards[board].name)
+        values.groups = GroupRules(saved.groups)
         try require(!values.isEmpty, "a board has a policy that says nothing")
         try require(machine.boards.policies.boards < machine.limits.boardsWithPolicy, "too many boards have a policy")
         try check(values, of: machine.boards[board].name)
@@ -125,7 +126,6 @@ package struct BoardRestorer: Sendable {
         if let error = machine.validator.validate(.configure(board: board, values.settings, resets: true)) {
             throw BrokenInvariant(error.message)
         }
-        try check(values.groups, of: board)
         try require(values.hasOwnMemory || !values.settings.hasOwnMemory, "a board lacks its memory")
     }
 

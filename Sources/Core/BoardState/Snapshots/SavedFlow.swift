@@ -2,6 +2,9 @@
 package enum SavedFlow: Sendable, Equatable {
     /// `board`: the number of the board in the snapshot.
     case group(board: UInt32, name: String, serial: UInt64, passes: SIMD8<UInt64>, GroupPace)
+    /// These two need format 7. A board's shared limits come before its groups, and a pause after its group.
+    case sharedLimit(board: UInt32, SharedGroupLimit)
+    case pause(board: UInt32, group: String, GroupPause)
     case clock(board: UInt32, GroupClock)
     case schedule(board: UInt32, ScheduleStatus)
     /// Under the old formats it has no board.
@@ -10,14 +13,17 @@ package enum SavedFlow: Sendable, Equatable {
 }
 
 extension BoardMachine {
-    /// For each board its groups, its clock and its schedules; then the deferred work, by the turns of the boards; then what
-    /// results need. `order`: the indexes of the boards by name.
+    /// For each board its shared limits, groups, clock and schedules; then the deferred work, by the turns of the boards; then
+    /// what results need. `order`: the indexes of the boards by name.
     func savedFlow(of order: [BoardIndex]) -> [SavedFlow] {
         var parts: [SavedFlow] = []
         for (number, board) in zip(UInt32(0)..., order) {
+            if let shared = groups.shared[board] { parts += shared.numbers.map { .sharedLimit(board: number, shared[$0]) } }
             for entry in groups.names.on(board) {
                 let group = groups[entry.index]
-                parts.append(.group(board: number, name: group.name, serial: group.serial, passes: group.passes, group.pace))
+                parts.append(
+                    .group(board: number, name: group.name, serial: group.serial, passes: group.passes, group.limits.pace))
+                if let pause = group.limits.pause { parts.append(.pause(board: number, group: group.name, pause)) }
             }
             if let clock = groups.clock(of: board) { parts.append(.clock(board: number, clock)) }
             for entry in schedules.names.on(board) {
@@ -49,13 +55,19 @@ extension BoardRestorer {
             try require(machine.groups.find(name, on: board) == nil, "there are two groups \(name)")
             try require(serial >= 1 && serial <= machine.lastPosition, "group \(name) was never created")
             try require(Self.arePasses(passes), "group \(name) has an impossible turn")
-            let isPaced = pace.paidAt.min() >= 0 && pace.paidAt.max() <= 1 << 62 && pace.paidAt[GroupPace.maxRates] == 0
-            try require(isPaced && (pace.due.map { $0 > 0 && $0 < .max } ?? (pace == GroupPace())), "group \(name): bad rate")
+            try require(Self.isPossible(pace) && (pace.due != nil || pace == GroupPace()), "group \(name): bad rate")
             var group = Group(name: name, board: board, serial: serial)
             group.passes = passes
-            group.pace = pace
+            group.limits.pace = pace
             let index = machine.add(group)
             if let timer = machine.timer(ofGroup: index) { machine.timers.insert(timer) }
+        case .sharedLimit(let number, let limit): try add(limit, on: try board(number))
+        case .pause(let number, let name, let pause):
+            let board = try board(number)
+            try check(.pauseGroup(name, reason: pause.reason, until: nil, milliseconds: nil), on: machine.boards[board].name)
+            let canEnd = pause.until.map { $0.milliseconds >= 0 && $0.milliseconds < .max } ?? true
+            guard let index = machine.groups.find(name, on: board), canEnd else { throw BrokenInvariant("an impossible pause") }
+            machine.setPause(pause, of: index)
         case .clock(let number, let clock):
             let board = try board(number)
             try require(machine.boards[board].flow.groups > 0, "a board without groups has their clock")
@@ -84,6 +96,33 @@ extension BoardRestorer {
         try requireWithinCount()
     }
 
+    private mutating func add(_ limit: SharedGroupLimit, on board: BoardIndex) throws(BrokenInvariant) {
+        let pattern = limit.rule.pattern
+        try check(.setGroup(pattern: pattern, limit.rule.policy, resets: true), on: machine.boards[board].name)
+        let counts = machine.boards[board].flow
+        let isNew = counts.groups == 0 && machine.groups.shared[board]?.find(pattern) == nil
+        let fits = counts.sharedLimits < machine.limits.sharedGroupLimits && limit.serial <= machine.lastPosition
+        try require(isNew && fits && limit.rule.policy.together, "the shared limit of \(pattern) is out of place")
+        try require(Self.arePasses(limit.clock) && Self.arePasses(limit.lag), "the groups \(pattern) have an impossible turn")
+        let spacing = limit.pace.spacing
+        let areCounted = limit.pace.windows.allSatisfy { window in
+            window.claims.allSatisfy { (0...1 << 62).contains($0.time) && (1...1 << 40).contains($0.count) }
+        }
+        let isPaced = Self.isPossible(spacing) && spacing.isBlocked == (spacing.due != nil)
+        try require(isPaced && areCounted && limit.pace.windows.count == limit.rates.count, "the groups \(pattern): bad rate")
+        let number = machine.add(limit, on: board)
+        if let timer = machine.timer(ofSharedLimit: number, on: board) { machine.timers.insert(timer) }
+    }
+
+    private static func isPossible(_ pace: GroupPace) -> Bool {
+        pace.paidAt.min() >= 0 && pace.paidAt.max() <= 1 << 62 && pace.paidAt[GroupPace.maxRates] == 0
+            && pace.due.map { $0 > 0 && $0 < .max } ?? true
+    }
+
+    private func check(_ command: FlowCommand, on board: String) throws(BrokenInvariant) {
+        if let error = machine.validator.validate(.flow(board: board, command)) { throw BrokenInvariant(error.message) }
+    }
+
     /// Most parts of the flow give the same state in any order, so only this notices one that is misplaced or needless.
     func requireFlowInOrder(of machine: BoardMachine) throws(BrokenInvariant) {
         var expected = Mixer()
@@ -94,10 +133,10 @@ extension BoardRestorer {
     /// Checks that commands could have set these policies.
     func check(_ rules: [GroupRule], of board: String) throws(BrokenInvariant) {
         let isSorted = zip(rules, rules.dropFirst()).allSatisfy { $0.pattern.utf8.lexicographicallyPrecedes($1.pattern.utf8) }
-        try require(isSorted && rules.count <= machine.limits.groupRules, "the group policies are too many, or out of order")
+        try require(isSorted && rules.count <= machine.maxGroupRules, "the group policies are too many, or out of order")
         for rule in rules {
-            let command = Command.flow(board: board, .setGroup(pattern: rule.pattern, rule.policy, resets: true))
-            if let error = machine.validator.validate(command) { throw BrokenInvariant(error.message) }
+            try require(!rule.policy.together, "a shared limit is among the group policies")
+            try check(.setGroup(pattern: rule.pattern, rule.policy, resets: true), on: board)
         }
     }
 
@@ -118,6 +157,11 @@ extension BoardRestorer {
         try require(values.turn.map { $0 > job.position && $0 <= saved.lastEvent } ?? true, "\(job.id) has an impossible turn")
         let mayWait = !saved.isReady && (job.state == .unclaimed || job.state == .trashed)
         try require(mayWait || !values.isWaiting, "\(job.id) has not waited for its dependencies")
+        let isVersion = values.olderVersions != nil || job.isSuperseded
+        try require(!isVersion && !values.isGroupInherited || machine.format.has(.versions), "\(job.id) is of a later format")
+        try require(
+            (job.key != nil || !isVersion) && (mayWait || values.olderVersions == nil), "\(job.id) has impossible versions")
+        try require(values.group != nil || !values.isGroupInherited, "\(job.id) has inherited no group")
         if let name = values.afterGroup {
             try require(machine.groups.find(name, on: board) != nil, "\(job.id) waits for no group")
         }

@@ -20,6 +20,8 @@ package enum SavedResult: Sendable, Equatable {
     case listedPurge(PurgeLedger.Purge)
     /// Left out if all are 0.
     case output(OutputCounters)
+    /// Only the jobs that were posted later pass anything on. Left out if it is 0.
+    case heirs(after: UInt64)
 }
 
 extension BoardMachine {
@@ -33,8 +35,9 @@ extension BoardMachine {
         for (number, board) in zip(UInt32(0)..., order) {
             if let losses = batches.losses[board] { parts.append(.losses(board: number, losses)) }
             guard deferred.work(like: DeferredWork(.whole, .regroup, on: board)) != nil else { continue }
-            for entry in groups.names.on(board) where groups[entry.index].rule?.value != rule(for: entry.name, on: board) {
-                parts.append(.formerRule(board: number, group: entry.name, groups[entry.index].rule?.value))
+            for entry in groups.names.on(board) {
+                guard groups[entry.index].limits.rule?.value != rule(for: entry.name, on: board)?.value else { continue }
+                parts.append(.formerRule(board: number, group: entry.name, groups[entry.index].limits.rule?.value))
             }
         }
         if lastPositionOfOldFormats > 0 || deletions.storedAfter > 0 || deletions.floor > 0 {
@@ -49,6 +52,7 @@ extension BoardMachine {
         if purges.start > 0 { parts.append(.ledger(start: purges.start)) }
         parts += purges.unlisted.sorted { $0.key < $1.key }.map { .unlistedPurges(board: $0.key, $0.value) }
         parts += purges.purges.map { .listedPurge($0) }
+        if lastPositionWithoutHeirs > 0 { parts.append(.heirs(after: lastPositionWithoutHeirs)) }
         return conversations.counters == OutputCounters() ? parts : parts + [.output(conversations.counters)]
     }
 }
@@ -65,6 +69,8 @@ extension BoardRestorer {
             try require(machine.batches[key] == nil && batch.series > lastSeries, "the batch of group \(name) is out of order")
             lastSeries = batch.series
             let isCounted = batch.series >> 1 <= last && batch.after <= batch.posted && batch.posted <= last
+            let mostSuccesses = machine.format.has(.groupSuccesses) ? last : 0
+            try require(batch.successes <= mostSuccesses, "group \(name) has too many successes")
             try require(isCounted && times.contains(batch.idleSince ?? 0), "group \(name) has an impossible batch")
             try require(name.utf8.count <= machine.limits.groupBytes, "a batch has a name that is too long")
             machine.batches[key] = batch
@@ -120,6 +126,9 @@ extension BoardRestorer {
             let isPast = times.contains(counters.droppedJobsEndedBy.milliseconds)
             try require(machine.format.has(.conversations) && isPossible && isPast, "the counters of the output are impossible")
             machine.conversations.counters = counters
+        case .heirs(let position):
+            try require(machine.format.has(.inheritance) && position <= last, "format 7 began at an impossible position")
+            machine.lastPositionWithoutHeirs = position
         }
     }
 
@@ -165,6 +174,7 @@ extension Mixer {
             combine(name)
             for number in [batch.series, batch.after, batch.posted, batch.lastPurged, batch.lastPurgedFailure] { combine(number) }
             combine(batch.idleSince.map(JobTimestamp.init))
+            if batch.successes > 0 { combine(batch.successes) }
         case .losses(let board, let losses):
             for number in [Int64(board), losses.open, losses.any] { combine(UInt64(bitPattern: number)) }
         case .formerRule(let board, let name, let rule):
@@ -190,7 +200,7 @@ extension Mixer {
         case .output(let counters):
             for number in [counters.last, counters.droppedThrough] { combine(number) }
             combine(counters.droppedJobsEndedBy)
-        case .ledger(let start): combine(start)
+        case .ledger(let position), .heirs(let position): combine(position)
         case .unlistedPurges(let board, let positions):
             combine(board)
             for number in [positions.lowerBound, positions.upperBound] { combine(number) }
@@ -209,6 +219,10 @@ extension Mixer {
         if let part = values.part { for number in [part.series, part.number] { combine(number) } }
         if !values.marks.isEmpty { combine(UInt64(values.marks.rawValue)) }
         if let workflow = values.workflow { combine(workflow) }
+        if let older = values.olderVersions {
+            for job in older.jobs { combine(job.position) }
+            combine(older.nextCheck)
+        }
         guard let parents = values.parents else { return }
         for parent in parents.jobs.map(Optional.some) + [parents.poster] {
             combine(parent?.position)

@@ -87,20 +87,34 @@ struct TimeRewind {
         let job = saved.job
         // The rules themselves give this time to an `on_trash` job that waits for a cancelled run.
         let endOfWindUp = job.createdOn.adding(milliseconds: BoardLimits().windUpMilliseconds)
+        if job.extras?.values.olderVersions?.nextCheck != nil { return false }
         if job.postedBy != nil, let start = job.notBefore, (job.createdOn...endOfWindUp).contains(start) { return false }
         var post = NewJob(repeating: job)
         post.expiresAfterMilliseconds = job.expiresOn.map { UInt64(clamping: $0.milliseconds &- job.createdOn.milliseconds) }
         return job.claimCount == 0 && post.content(on: job.board) == saved.content
     }
 
+    private func moved(_ pace: GroupPace) -> GroupPace {
+        var pace = pace
+        for rate in 0..<GroupPace.maxRates {
+            pace.paidAt[rate] = moved(milliseconds: pace.paidAt[rate] / 1000) * 1000 + pace.paidAt[rate] % 1000
+        }
+        pace.due = pace.due.map { moved(milliseconds: $0) }
+        return pace
+    }
+
     private func moved(_ part: SavedFlow) -> SavedFlow {
         switch part {
-        case .group(let board, let name, let serial, let passes, var pace):
-            for rate in 0..<GroupPace.maxRates {
-                pace.paidAt[rate] = moved(milliseconds: pace.paidAt[rate] / 1000) * 1000 + pace.paidAt[rate] % 1000
+        case .group(let board, let name, let serial, let passes, let pace):
+            return .group(board: board, name: name, serial: serial, passes: passes, moved(pace))
+        case .sharedLimit(let board, var limit):
+            limit.pace.spacing = moved(limit.pace.spacing)
+            limit.pace.windows = limit.pace.windows.map { window in
+                SharedPace.Window(window.claims.map { .init(time: moved(milliseconds: $0.time), count: $0.count) })
             }
-            pace.due = pace.due.map { moved(milliseconds: $0) }
-            return .group(board: board, name: name, serial: serial, passes: passes, pace)
+            return .sharedLimit(board: board, limit)
+        case .pause(let board, let group, let pause):
+            return .pause(board: board, group: group, GroupPause(reason: pause.reason, until: pause.until.map { moved($0) }))
         case .schedule(let board, var status):
             if status.due > right {
                 status.due = right.adding(milliseconds: 1)
@@ -133,7 +147,7 @@ struct TimeRewind {
         case .output(var counters):
             counters.droppedJobsEndedBy = moved(counters.droppedJobsEndedBy)
             return .output(counters)
-        case .formerRule, .archive, .storedPurge, .ledger, .unlistedPurges, .listedPurge: return part
+        case .formerRule, .archive, .storedPurge, .ledger, .unlistedPurges, .listedPurge, .heirs: return part
         }
     }
 

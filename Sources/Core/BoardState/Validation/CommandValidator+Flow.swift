@@ -5,7 +5,11 @@ extension CommandValidator {
         case .setGroup(let pattern, let policy, _):
             try check(pattern: pattern)
             try check(policy)
-        case .deleteGroup(let pattern): try check(pattern: pattern)
+        case .deleteGroup(let pattern), .deleteSharedLimit(let pattern): try check(pattern: pattern)
+        case .pauseGroup(let group, let reason, let until, let milliseconds):
+            try check(nameOfGroup: group)
+            try check(PauseRequest(board: "default", flow: .claims, reason: reason, until: until, milliseconds: milliseconds))
+        case .resumeGroup(let group): try check(nameOfGroup: group)
         case .setSchedule(let schedule): try check(schedule)
         case .deleteSchedule(let name), .pauseSchedule(let name, _), .runSchedule(let name): try check(schedule: name)
         }
@@ -19,10 +23,12 @@ extension CommandValidator {
 
     func checkExtras(of job: NewJob) throws(JobboardError) {
         if let group = job.group { try check(group: group, "group") }
+        try Self.demand(job.group != nil || !job.isGroupInherited, "group_inherited goes with a group")
         if let group = job.afterGroup { try check(group: group, "after_group") }
         try Self.demand(
             job.after.count <= limits.dependencies, "after: at most \(limits.dependencies) jobs; use after_group for more")
-        try Self.demand(job.afterGroup == nil || job.afterGroup != job.group, "after_group: a job can't wait for its own group")
+        let waitsForItself = job.afterGroup != nil && job.afterGroup == job.ownGroup
+        try Self.demand(!waitsForItself, "after_group: a job can't wait for its own group")
         try Self.demand(
             job.afterFailed == .trash || job.extras?.values.isWaiting == true, "after_failed requires after or after_group")
         if let hook = job.onTrash { try check(hook: hook) }
@@ -47,11 +53,19 @@ extension CommandValidator {
         throw JobboardError(.invalidArgument, "\(what), column \(star.offset + 1): * is only allowed at the end of a pattern")
     }
 
+    private func check(nameOfGroup name: String) throws(JobboardError) {
+        try Self.demand(GroupRule.prefix(of: name) == nil, "only single groups can be paused; a pattern can have running 0")
+        try check(group: name, "group")
+    }
+
     package func check(pattern: String) throws(JobboardError) {
         if pattern != "*" { try check(group: GroupRule.prefix(of: pattern) ?? pattern, "pattern") }
     }
 
     func check(_ policy: GroupPolicy) throws(JobboardError) {
+        try Self.demand(
+            !policy.together || policy.weight == nil && policy.order == nil && policy.maxJobs == nil,
+            "together: groups can share only running and rates")
         try Self.check(policy.running, "running", 0...limits.jobs)
         try Self.check(policy.weight, "weight", 1...1000)
         try check(maxJobs: policy.maxJobs)

@@ -30,6 +30,7 @@ extension CommandValidator {
     }
 
     private func checkOptions(of job: NewJob) throws(JobboardError) {
+        if !format.has(.versions) { try format.requireTenants(for: job) }
         if let key = job.key { try check(key, "a key") }
         if let book = job.book, book.name.utf8.count > limits.nameBytes {
             throw JobboardError(.invalidArgument, "a book's name has at most \(limits.nameBytes) bytes")

@@ -117,9 +117,10 @@ package struct CommandValidator: Sendable {
             try check(settings)
         case .startBulk(let want): try check(want)
         case .workflow(let command): try check(command)
-        case .flow(let board, let command):
+        case .flow(let board, let flow):
+            try format.requireTenants(for: command)
             try check(board: board)
-            try check(command)
+            try check(flow)
         }
     }
 
@@ -134,7 +135,7 @@ package struct CommandValidator: Sendable {
         }
     }
 
-    private func check(_ want: PauseRequest) throws(JobboardError) {
+    func check(_ want: PauseRequest) throws(JobboardError) {
         try check(board: want.board)
         try check(want.flow)
         if let name = want.name { try check(name, "a job's name") }
@@ -184,6 +185,7 @@ package struct CommandValidator: Sendable {
         try check(board: want.board)
         if let who = want.worker { try check(who: who) }
         if let refusal = want.refusal { throw refusal }
+        try format.require(filter: want.filter)
         guard want.filter.terms.count <= limits.filterTerms, want.filter.textBytes <= limits.filterBytes else {
             throw JobboardError(
                 .invalidArgument, "a filter has at most \(limits.filterTerms) conditions and \(limits.filterBytes) bytes")

@@ -12,7 +12,8 @@ extension BoardMachine {
 
     /// Likewise before a claim is taken away, since the job or a caller may be trashed before it is claimed again.
     mutating func noteDisplacedRun(of slot: Slot) {
-        if let values = slots[slot].workflow?.values, values.hook != nil || values.caller != nil { noteCancelledRun(of: slot) }
+        let values = slots[slot].workflow?.values
+        if values?.hook != nil || values?.caller != nil || slots[slot].has(.isSuperseded) { noteCancelledRun(of: slot) }
     }
 
     func unendedRun(of slot: Slot) -> CancelledRun? { slots[slot].cancelledRun.flatMap { $0.until > now ? $0 : nil } }
@@ -100,6 +101,7 @@ extension BoardMachine {
             reschedule(hook: hook, of: slot)
         }
         releaseHooks(above: slot)
+        wakeNewerVersion(after: slot)
         return job(in: slot).withoutOwnerOrBody
     }
 

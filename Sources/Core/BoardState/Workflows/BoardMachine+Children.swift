@@ -45,6 +45,12 @@ extension BoardMachine {
         // On its own board, a child continues work that was accepted, like a follow-up.
         if !isOwnBoard { try checkNotPaused(planned.steps, planned.jobs, on: board) }
         try checkJoins(of: planned, by: slot)
+        for job in planned.jobs where job.onConflict == .supersede {
+            guard let key = job.key, let index = boards.indexes[board], case .job(let old)? = holder(of: key, on: index),
+                lineage(of: slot).contains(old)
+            else { continue }
+            throw StoredRefusal(.callsItself, ["\(slots[old].id)"]).error
+        }
         try checkBytes(ofChildren: planned.jobs, planned.steps, on: board) {
             1 + lineage(of: slot).count(where: { slots[$0].workflow?.values.caller != nil })
         }
@@ -134,9 +140,13 @@ extension BoardMachine {
                 let calledBy = JobCaller(
                     link(to: caller), isDetached: detached[index], lead: min(lead ?? 0, JobCaller.longestLead))
                 let rank = RankedJobs.rankOfChildren(of: slots[caller], format: format)
-                return .job(insert(job, on: boardForPost(board), caller: calledBy, rank: rank, holders: holders, events: &events))
+                let target = boardForPost(board)
+                return .job(
+                    insert(job, on: target, descendingFrom: caller, as: calledBy, rank: rank, holders: holders, events: &events))
             }
-            if steps[index].hasEffect { _ = carryOut(steps[index], job, on: board, [], &events) }
+            if steps[index].hasEffect, let target = boards.indexes[board] {
+                _ = carryOut(steps[index], heir(job, of: caller, isChild: true, on: target), on: board, [], &events)
+            }
             guard let slot = try? find(ids[index], on: board) else { fatalError("child \(ids[index]) is missing") }
             return .job(slot)
         }

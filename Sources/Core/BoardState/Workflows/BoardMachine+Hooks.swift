@@ -4,6 +4,7 @@ extension BoardMachine {
     mutating func finishTrashing(_ slot: Slot, into events: inout [JobEvent]) {
         if calls.hasPending { settleCalls(of: slot, into: &events) }
         if slots[slot].isDependent { letGoOfDependencies(of: slot) }
+        defer { wakeNewerVersion(after: slot) }
         guard let values = slots[slot].workflow?.values else { return }
         liftHold(of: slot)
         noteTrashedRequests(in: values, of: slot)
@@ -30,7 +31,11 @@ extension BoardMachine {
             job.delayMilliseconds = nil
             job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + UInt64(limits.windUpMilliseconds) }
         }
-        let posted = insert(job, on: board, poster: slot, events: &events)
+        // In a `fifo` group it could be behind the newer version, which waits for it.
+        if slots[slot].has(.isSuperseded), let group = job.group, rule(for: group, on: board)?.value.policy.order == .fifo {
+            job.isGroupInherited = true
+        }
+        let posted = insert(job, on: board, descendingFrom: slot, events: &events)
         promote(posted, to: JobRecord.awaitedRank)
     }
 
@@ -42,7 +47,10 @@ extension BoardMachine {
             job.id = JobID(derivedFrom: ContentDigest(of: Array(text(seed).utf8)))
             seed += 1
         } while slots.find(job.id, on: board) != nil
-        if let group = job.group, groups.find(group, on: board) == nil, groups.count >= limits.groups { job.group = nil }
+        if let group = job.group, groups.find(group, on: board) == nil, groups.count >= limits.groups {
+            job.group = nil
+            job.isGroupInherited = false
+        }
         return job
     }
 

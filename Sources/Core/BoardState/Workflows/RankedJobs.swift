@@ -84,8 +84,8 @@ struct RankedJobs: Sendable {
         for entry in inGroups.elements(from: inGroups.location(after: Entry(board: board, priority: priority))).prefix(most) {
             guard entry.board == board, entry.priority == priority, slots[entry.slot].rank >= want.minRank else { break }
             let index = groups.index(ofJob: entry.slot)
-            let slot = groups[index].isFIFO ? groups[index].unclaimed?.first(.normal)?.slot ?? entry.slot : entry.slot
-            guard groups[index].isOpen, slots[slot].isReady, want.includes(slots[slot].priority) else { continue }
+            let slot = groups.jobAhead(of: entry.slot, in: slots) ?? entry.slot
+            guard groups.admits(index), slots[slot].isReady, want.includes(slots[slot].priority) else { continue }
             let name = slots.name(of: slot)
             let isAskedFor = !want.isByName || want.name == name || want.names.contains(name)
             if isAskedFor, policy?.stopsClaims(of: name) != true { return slot }

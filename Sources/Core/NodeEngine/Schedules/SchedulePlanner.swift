@@ -150,6 +150,7 @@ package struct SchedulePlanner: Sendable {
         case .groups(let pattern, let name, let limit):
             try machine.validator.check(pattern: pattern)
             return .groups(machine.groups(on: board, matching: pattern, from: name, limit: bounded(limit)))
+        case .policies: return .groups(machine.policies(on: board))
         case .schedules(let name, let limit):
             var page = machine.schedules(on: board, from: name, limit: bounded(limit))
             page.schedules = page.schedules.map { completed($0) }

@@ -8,6 +8,8 @@ private enum SavedFlowTag: UInt8 {
     case work = 4
     case boardWork = 5
     case result = 6
+    case sharedLimit = 7
+    case pause = 8
 }
 
 extension ByteWriter {
@@ -18,9 +20,24 @@ extension ByteWriter {
             string(name)
             varint(serial)
             passes(turns)
-            for index in 0..<GroupPace.maxRates { signedVarint(pace.paidAt[index]) }
-            varint(flag(pace.isBlocked, 0) | flag(pace.due != nil, 1))
-            if let due = pace.due { signedVarint(due) }
+            self.pace(pace)
+        case .sharedLimit(let board, let limit):
+            begin(.sharedLimit, on: board)
+            groupRule(limit.rule)
+            varint(limit.serial)
+            passes(limit.clock)
+            passes(limit.lag)
+            pace(limit.pace.spacing)
+            for window in limit.pace.windows {
+                varint(UInt64(window.claims.count))
+                for claims in window.claims { for number in [claims.time, Int64(claims.count)] { signedVarint(number) } }
+            }
+        case .pause(let board, let group, let pause):
+            begin(.pause, on: board)
+            string(group)
+            optionalString(pause.reason)
+            bool(pause.until != nil)
+            if let until = pause.until { timestamp(until) }
         case .clock(let board, let clock):
             begin(.clock, on: board)
             passes(clock.now)
@@ -48,6 +65,12 @@ extension ByteWriter {
         varint(UInt64(board))
     }
 
+    private mutating func pace(_ pace: GroupPace) {
+        for index in 0..<GroupPace.maxRates { signedVarint(pace.paidAt[index]) }
+        varint(flag(pace.isBlocked, 0) | flag(pace.due != nil, 1))
+        if let due = pace.due { signedVarint(due) }
+    }
+
     private mutating func passes(_ passes: SIMD8<UInt64>) {
         for priority in JobPriority.allCases { varint(passes[Int(priority.rawValue)]) }
     }
@@ -57,16 +80,13 @@ extension ByteReader {
     mutating func savedFlow() throws(WireError) -> SavedFlow {
         switch try tag("part of groups or schedules") as SavedFlowTag {
         case .group:
+            return .group(board: try varint32(), name: try string(), serial: try varint(), passes: try passes(), try pace())
+        case .sharedLimit: return .sharedLimit(board: try varint32(), try sharedLimit())
+        case .pause:
             let board = try varint32()
-            let name = try string()
-            let serial = try varint()
-            let turns = try passes()
-            var pace = GroupPace()
-            for index in 0..<GroupPace.maxRates { pace.paidAt[index] = try signedVarint() }
-            let flags = try flags(known: 0b11)
-            pace.isBlocked = flags.has(0)
-            pace.due = try flags.has(1) ? signedVarint() : nil
-            return .group(board: board, name: name, serial: serial, passes: turns, pace)
+            let group = try string()
+            let pause = GroupPause(reason: try optionalString(), until: try bool() ? timestamp() : nil)
+            return .pause(board: board, group: group, pause)
         case .clock:
             let board = try varint32()
             var clock = GroupClock()
@@ -87,6 +107,30 @@ extension ByteReader {
             return .work(board: board, work)
         case .result: return .result(try savedResult())
         }
+    }
+
+    private mutating func pace() throws(WireError) -> GroupPace {
+        var pace = GroupPace()
+        for index in 0..<GroupPace.maxRates { pace.paidAt[index] = try signedVarint() }
+        let flags = try flags(known: 0b11)
+        pace.isBlocked = flags.has(0)
+        pace.due = try flags.has(1) ? signedVarint() : nil
+        return pace
+    }
+
+    private mutating func sharedLimit() throws(WireError) -> SharedGroupLimit {
+        var limit = SharedGroupLimit(rule: try groupRule(), serial: try varint())
+        limit.clock = try passes()
+        limit.lag = try passes()
+        limit.pace.spacing = try pace()
+        for _ in limit.rule.policy.rates {
+            var claims: [SharedPace.Window.Claims] = []
+            for _ in 0..<(try count(minimumSize: 2, maximum: SharedPace.Window.longest)) {
+                claims.append(.init(time: try signedVarint(), count: Int(try signedVarint())))
+            }
+            limit.pace.windows.append(SharedPace.Window(claims))
+        }
+        return limit
     }
 
     private mutating func work() throws(WireError) -> DeferredWork {

@@ -15,6 +15,7 @@ private enum SavedResultTag: UInt8 {
     case unlistedPurges = 11
     case listedPurge = 12
     case output = 13
+    case heirs = 14
 }
 
 extension ByteWriter {
@@ -24,9 +25,12 @@ extension ByteWriter {
             u8(SavedResultTag.batch.rawValue)
             varint(UInt64(board))
             string(group)
-            varint(flag(batch.isClosed, 0) | flag(batch.isUncertain, 1) | flag(batch.idleSince != nil, 2))
+            varint(
+                flag(batch.isClosed, 0) | flag(batch.isUncertain, 1) | flag(batch.idleSince != nil, 2)
+                    | flag(batch.successes > 0, 3))
             for number in [batch.series, batch.after, batch.posted, batch.lastPurged, batch.lastPurgedFailure] { varint(number) }
             if let time = batch.idleSince { signedVarint(time) }
+            if batch.successes > 0 { varint(batch.successes) }
         case .losses(let board, let losses):
             u8(SavedResultTag.losses.rawValue)
             varint(UInt64(board))
@@ -74,6 +78,9 @@ extension ByteWriter {
             u8(SavedResultTag.output.rawValue)
             for number in [counters.last, counters.droppedThrough] { varint(number) }
             timestamp(counters.droppedJobsEndedBy)
+        case .heirs(let position):
+            u8(SavedResultTag.heirs.rawValue)
+            varint(position)
         }
     }
 }
@@ -84,7 +91,7 @@ extension ByteReader {
         case .batch:
             let board = try varint32()
             let group = try string()
-            let flags = try flags(known: 0b111)
+            let flags = try flags(known: 0b1111)
             var batch = BoardState.Batch(series: try varint())
             batch.after = try varint()
             batch.posted = try varint()
@@ -93,6 +100,8 @@ extension ByteReader {
             batch.isClosed = flags.has(0)
             batch.isUncertain = flags.has(1)
             if flags.has(2) { batch.idleSince = try signedVarint() }
+            if flags.has(3) { batch.successes = try varint() }
+            guard flags.has(3) == (batch.successes > 0) else { throw WireError("a field for no successes") }
             return .batch(board: board, group: group, batch)
         case .losses:
             let board = try varint32()
@@ -128,6 +137,7 @@ extension ByteReader {
             counters.droppedThrough = try varint()
             counters.droppedJobsEndedBy = try timestamp()
             return .output(counters)
+        case .heirs: return .heirs(after: try varint())
         }
     }
 }

@@ -77,7 +77,8 @@ extension Query {
         case .flow(let board, .stored): AccessRule("read stored jobs", .read, .board(board))
         case .flow(let board, .schedule), .flow(let board, .schedules), .flow(let board, .times):
             AccessRule("read groups and schedules", [.read, .schedule], .board(board))
-        case .flow(let board, .groups): AccessRule("read groups and schedules", .read, .board(board))
+        case .flow(let board, .groups), .flow(let board, .policies):
+            AccessRule("read groups and schedules", .read, .board(board))
         case .boards: AccessRule("list boards", .read, .cluster)
         case .sessions: AccessRule("list sessions", .read, .cluster)
         case .bulkOperations: AccessRule("list bulk operations", [.read, .cancel], .callersBoards)
@@ -156,7 +157,9 @@ extension FlowCommand {
     fileprivate var action: StaticString {
         switch self {
         case .setGroup: "set group policies"
-        case .deleteGroup: "delete group policies"
+        case .deleteGroup, .deleteSharedLimit: "delete group policies"
+        case .pauseGroup: "pause groups"
+        case .resumeGroup: "resume groups"
         case .setSchedule: "set schedules"
         case .deleteSchedule: "delete schedules"
         case .pauseSchedule(_, isPaused: true): "pause schedules"
@@ -168,7 +171,7 @@ extension FlowCommand {
     fileprivate var roles: AccessRoles {
         switch self {
         case .setSchedule, .deleteSchedule, .pauseSchedule, .runSchedule: .schedule
-        case .setGroup, .deleteGroup: .admin
+        case .setGroup, .deleteGroup, .deleteSharedLimit, .pauseGroup, .resumeGroup: .admin
         }
     }
 }

@@ -7,8 +7,13 @@ extension GroupStatus: JSONObject {
         .key("ready", "Unclaimed jobs that wait neither for a time nor for a dependency.") { $0.ready },
         .key("claimed") { $0.claimed },
         .key("trashed") { $0.trashed },
-        .key("limited_by", "Why it can't start a job: group_limit, group_rate or group_order.") { $0.limitedBy?.rawValue },
+        .key("complete", "How many of its jobs have succeeded.") { $0.complete },
+        .key(
+            "limited_by",
+            "Why it can't start a job: group_paused, group_limit, group_rate, shared_limit, shared_rate or group_order."
+        ) { $0.limitedBy?.rawValue },
         .key("limited_until") { $0.limitedUntil },
+        .key("pause_reason", "Why it is paused.") { $0.pauseReason },
         .key("policy") { $0.rule },
     ]).named("Group")
 }
@@ -27,6 +32,9 @@ extension GroupRule: JSONObject {
         .setting("order", as: order, "With fifo, only the oldest job can be claimed.") { $0.policy.order?.name },
         .setting("max_jobs", as: jobs, "The maximum number of unclaimed and claimed jobs of each group.") {
             $0.policy.maxJobs
+        },
+        .ifSet("together", "True for a shared limit: running and rates bind all matching groups in sum, and * the board.") {
+            $0.policy.together ? true : nil
         },
     ]).named("GroupPolicy")
 }

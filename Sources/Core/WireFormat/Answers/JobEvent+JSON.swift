@@ -12,6 +12,8 @@ extension JobEvent: JSONObject {
         .key("owner", as: Schemas.name) { $0.owner },
         .key("fence") { $0.fence },
         .key("failure") { $0.failure },
+        .ifSet("group", as: Schemas.group, "The job's group, or the group that was paused or resumed.") { $0.group },
+        .ifSet("tags", "The job's tags.") { $0.tags.isEmpty ? nil : $0.tags },
         .ifSet("step", "The steps that were recorded, waited for or settled.") { $0.step },
         .ifSet("in", "For a pause or resume: whether it affects posts.") { $0.flow?.contains(.posts) },
         .ifSet("out", "For a pause or resume: whether it affects claims.") { $0.flow?.contains(.claims) },

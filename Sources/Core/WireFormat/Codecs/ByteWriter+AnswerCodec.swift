@@ -47,7 +47,8 @@ extension ByteWriter {
         varint(
             flag(event.owner != nil, 0) | flag(event.fence != nil, 1) | flag(failure != nil, 2)
                 | flag(event.job == nil, 3) | flag(event.name == nil, 4) | flag(event.flow != nil, 5)
-                | flag(event.previous != nil, 6) | flag(event.bulk != nil, 7) | flag(step != nil, 8))
+                | flag(event.previous != nil, 6) | flag(event.bulk != nil, 7) | flag(step != nil, 8)
+                | flag(event.group != nil, 9) | flag(!event.tags.isEmpty, 10))
         u8(event.kind.rawValue)
         varint(event.position)
         timestamp(event.time)
@@ -61,6 +62,8 @@ extension ByteWriter {
         if let previous = event.previous { varint(previous) }
         if let bulk = event.bulk { varint(bulk) }
         if let step { string(step) }
+        if let group = event.group { string(group) }
+        if !event.tags.isEmpty { tags(event.tags) }
     }
 
     /// The headroom as two bits; 0 means ample.
@@ -194,14 +197,14 @@ extension ByteReader {
         events.reserveCapacity(count)
         for _ in 0..<count {
             var item = try item()
-            events.append(try item.event(knownFlags: 0b1_1111_1111))
+            events.append(try item.event(knownFlags: 0b111_1111_1111))
             try item.finish()
         }
         return events
     }
 
     /// An event as it is stored and sent to peers.
-    package mutating func event() throws(WireError) -> JobEvent { try event(knownFlags: 0b1111_1111) }
+    package mutating func event() throws(WireError) -> JobEvent { try event(knownFlags: 0b110_1111_1111) }
 
     private mutating func event(knownFlags: UInt64) throws(WireError) -> JobEvent {
         let flags = try flags(known: knownFlags)
@@ -218,10 +221,14 @@ extension ByteReader {
         let flow = try flags.has(5) ? flow() : nil
         let previous = try flags.has(6) ? varint() : nil
         let bulk = try flags.has(7) ? varint() : nil
-        if flags.has(8), kind.namesSteps { text = try string() }
+        if flags.has(8), case let step = try string(), kind.namesSteps { text = step }
+        guard !flags.has(8) || kind.namesSteps || skipsUnknown else { throw WireError("a step in an event without steps") }
+        let group = try flags.has(9) ? string() : nil
+        let tags = try flags.has(10) ? tags() : []
+        guard flags.has(10) != tags.isEmpty else { throw WireError("an empty list of tags") }
         return JobEvent(
             position: position, kind: kind, time: time, board: board, job: job, name: name, owner: owner, fence: fence,
-            failure: text, flow: flow, previous: previous, bulk: bulk)
+            failure: text, flow: flow, previous: previous, bulk: bulk, group: group, tags: tags)
     }
 
     private static func headroom(lacking lack: UInt64) -> DiskHeadroom {

@@ -13,7 +13,7 @@ extension ByteWriter {
             case .state(let states): u8(states.mask)
             case .priority(let priorities): u8(priorities.mask)
             case .failures(let number), .claims(let number), .age(let number), .position(let number): varint(number)
-            case .running(let number): varint(number)
+            case .running(let number), .posted(let number), .finished(let number), .finishedAgo(let number): varint(number)
             case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
                 .key(let text), .group(let text), .schedule(let text), .waitsFor(let text):
                 string(text)
@@ -46,6 +46,9 @@ extension ByteReader {
         case .claims: .claims(atLeast: try varint())
         case .age: .age(atLeastMilliseconds: try varint())
         case .running: .running(atLeastMilliseconds: try varint())
+        case .posted: .posted(withinMilliseconds: try varint())
+        case .finished: .finished(withinMilliseconds: try varint())
+        case .finishedAgo: .finishedAgo(atLeastMilliseconds: try varint())
         case .position: .position(atMost: try varint())
         case .failure: .failure(containing: try name())
         case .details: throw WireError("a condition about details")

@@ -11,6 +11,7 @@ private enum FlowQueryTag: UInt8 {
     case dependants = 6
     case stored = 7
     case steps = 8
+    case policies = 9
 }
 
 private enum FlowAnswerTag: UInt8 {
@@ -28,6 +29,7 @@ extension ByteWriter {
             string(pattern)
             string(name)
             varint(UInt64(limit))
+        case .policies: u8(FlowQueryTag.policies.rawValue)
         case .schedules(let name, let limit):
             u8(FlowQueryTag.schedules.rawValue)
             string(name)
@@ -62,6 +64,7 @@ extension ByteWriter {
             optionalString(page.cursor)
             items(page.rules) { $0.groupRule($1) }
             items(page.groups) { $0.groupStatus($1) }
+            if page.ruleCount != page.rules.count { varint(UInt64(page.ruleCount)) }
         case .schedules(let page):
             u8(FlowAnswerTag.schedules.rawValue)
             optionalString(page.cursor)
@@ -95,12 +98,16 @@ extension ByteWriter {
     }
 
     private mutating func groupStatus(_ status: GroupStatus) {
-        varint(flag(status.limitedUntil != nil, 0) | flag(status.rule != nil, 1))
+        varint(
+            flag(status.limitedUntil != nil, 0) | flag(status.rule != nil, 1) | flag(status.complete > 0, 2)
+                | flag(status.pauseReason != nil, 3))
         string(status.name)
         for number in [status.unclaimed, status.ready, status.claimed, status.trashed] { varint(UInt64(number)) }
         optionalString(status.limitedBy?.rawValue)
         if let time = status.limitedUntil { timestamp(time) }
         if let rule = status.rule { groupRule(rule) }
+        if status.complete > 0 { varint(UInt64(status.complete)) }
+        if let reason = status.pauseReason { string(reason) }
     }
 
     package mutating func scheduleStatus(_ status: ScheduleStatus) {
@@ -129,6 +136,7 @@ extension ByteReader {
     mutating func flowQuery() throws(WireError) -> FlowQuery {
         switch try tag("question about groups or schedules") as FlowQueryTag {
         case .groups: .groups(pattern: try name(), from: try name(), limit: try varint32())
+        case .policies: .policies
         case .schedules: .schedules(from: try name(), limit: try varint32())
         case .schedule: .schedule(try name())
         case .times: .times(try timing(), count: try varint32())
@@ -144,9 +152,11 @@ extension ByteReader {
         let text = try optionalString()
         switch tag {
         case .groups:
-            let rules = try items { reader throws(WireError) in try reader.groupRule() }
+            let rules = try items(atMost: AnswerBounds.groupRules) { reader throws(WireError) in try reader.groupRule() }
             let groups = try items { reader throws(WireError) in try reader.groupStatus() }
-            return .groups(GroupsPage(rules: rules, groups: groups, cursor: text))
+            let count = try remaining > 0 ? number() : nil
+            guard count != rules.count else { throw WireError("a field for the number of policies that are there") }
+            return .groups(GroupsPage(rules: rules, ruleCount: count, groups: groups, cursor: text))
         case .schedules:
             let schedules = try items { reader throws(WireError) in try reader.scheduleStatus() }
             return .schedules(SchedulesPage(schedules: schedules, cursor: text))
@@ -168,9 +178,11 @@ extension ByteReader {
         }
     }
 
-    private mutating func items<Item>(_ read: (inout ByteReader) throws(WireError) -> Item) throws(WireError) -> [Item] {
+    private mutating func items<Item>(
+        atMost most: Int = AnswerBounds.boards, _ read: (inout ByteReader) throws(WireError) -> Item
+    ) throws(WireError) -> [Item] {
         var items: [Item] = []
-        for _ in 0..<(try count(minimumSize: 7, maximum: AnswerBounds.boards)) {
+        for _ in 0..<(try count(minimumSize: 7, maximum: most)) {
             var item = try item()
             items.append(try read(&item))
             try item.finish()
@@ -179,7 +191,7 @@ extension ByteReader {
     }
 
     private mutating func groupStatus() throws(WireError) -> GroupStatus {
-        let flags = try flags(known: 0b11)
+        let flags = try flags(known: 0b1111)
         let name = try string()
         let counts = (try number(), try number(), try number(), try number())
         let reason = try optionalString()
@@ -188,6 +200,9 @@ extension ByteReader {
         (status.unclaimed, status.ready, status.claimed, status.trashed) = counts
         status.limitedBy = reason.map(WaitReason.Kind.init)
         status.limitedUntil = until
+        if flags.has(2) { status.complete = try number() }
+        if flags.has(3) { status.pauseReason = try string() }
+        guard flags.has(2) == (status.complete > 0) else { throw WireError("a field for no successes") }
         return status
     }
 

@@ -13,6 +13,9 @@ enum FlowTag: UInt8 {
     case revive = 7
     case cancel = 8
     case purgeFinished = 9
+    case deleteSharedLimit = 10
+    case pauseGroup = 11
+    case resumeGroup = 12
 }
 
 extension ByteWriter {
@@ -25,7 +28,8 @@ extension ByteWriter {
                 | flag(values.schedule != nil, 5) | flag(values.scheduledFor != nil, 6) | flag(values.turn != nil, 7)
                 | flag(values.maxRunMilliseconds != nil, 8) | flag(values.parents != nil, 9) | flag(values.runUntil != nil, 10)
                 | flag(values.checkpoint != nil, 11) | flag(values.part != nil, 12) | flag(!values.marks.isEmpty, 13)
-                | flag(values.workflow != nil, 14))
+                | flag(values.workflow != nil, 14) | flag(values.isGroupInherited, 15) | flag(values.inheritsNothing, 16)
+                | flag(values.olderVersions != nil, 17))
         if let value = values.group { string(value) }
         if !values.after.isEmpty { varint(UInt64(values.after.count)) }
         for dependency in values.after {
@@ -45,6 +49,14 @@ extension ByteWriter {
         if let value = values.part { part(value) }
         if !values.marks.isEmpty { u8(values.marks.rawValue) }
         if let value = values.workflow { workflow(value) }
+        guard let older = values.olderVersions else { return }
+        varint(UInt64(older.jobs.count))
+        for job in older.jobs {
+            jobID(job.id)
+            varint(job.position)
+        }
+        bool(older.nextCheck != nil)
+        if let time = older.nextCheck { timestamp(time) }
     }
 
     mutating func flowCommand(_ command: FlowCommand) {
@@ -54,6 +66,14 @@ extension ByteWriter {
             groupRule(GroupRule(pattern: pattern, policy: policy))
             bool(resets)
         case .deleteGroup(let pattern): tagged(.deleteGroup, pattern)
+        case .deleteSharedLimit(let pattern): tagged(.deleteSharedLimit, pattern)
+        case .pauseGroup(let group, let reason, let until, let milliseconds):
+            tagged(.pauseGroup, group)
+            varint(flag(reason != nil, 0) | flag(until != nil, 1) | flag(milliseconds != nil, 2))
+            if let reason { string(reason) }
+            if let until { timestamp(until) }
+            if let milliseconds { varint(milliseconds) }
+        case .resumeGroup(let group): tagged(.resumeGroup, group)
         case .setSchedule(let value):
             u8(FlowTag.setSchedule.rawValue)
             schedule(value)
@@ -70,11 +90,11 @@ extension ByteWriter {
         string(name)
     }
 
-    mutating func groupRule(_ rule: GroupRule) {
+    package mutating func groupRule(_ rule: GroupRule) {
         let policy = rule.policy
         varint(
             flag(policy.running != nil, 0) | flag(policy.weight != nil, 1) | flag(policy.maxJobs != nil, 2)
-                | flag(policy.order != nil, 3))
+                | flag(policy.order != nil, 3) | flag(policy.together, 4))
         string(rule.pattern)
         for case let number? in [policy.running, policy.weight, policy.maxJobs] { signedVarint(Int64(number)) }
         if let order = policy.order { u8(order.rawValue) }
@@ -128,7 +148,7 @@ extension ByteWriter {
 
 extension ByteReader {
     mutating func jobExtras(isPosted: Bool, mayHaveHook: Bool = true) throws(WireError) -> JobExtras? {
-        let flags = try flags(known: isPosted ? 0b100_0011_0001_1111 : 0b111_1111_1110_1111)
+        let flags = try flags(known: isPosted ? 0b1_1100_0011_0001_1111 : 0b10_1111_1111_1110_1111)
         guard mayHaveHook || !flags.has(14) else { throw WireError("a hook within a hook") }
         var values = JobExtras.Values()
         if flags.has(0) { values.group = try name() }
@@ -148,11 +168,23 @@ extension ByteReader {
         if flags.has(12) { values.part = try part() }
         if flags.has(13) { values.marks = JobExtras.Marks(rawValue: try u8()) }
         if flags.has(14) { values.workflow = try workflow(isPosted: isPosted) }
+        values.isGroupInherited = flags.has(15)
+        values.inheritsNothing = flags.has(16)
+        if flags.has(17) { values.olderVersions = try olderVersions() }
         guard flags.has(13) != values.marks.isEmpty else { throw WireError("a field for no marks") }
         guard flags != 0, flags.has(1) != values.after.isEmpty, flags.has(3) == (values.afterFailed != .trash) else {
             throw WireError("a field for no group, no dependency or the default rule")
         }
         return JobExtras(values)
+    }
+
+    private mutating func olderVersions() throws(WireError) -> JobExtras.OlderVersions {
+        var older = JobExtras.OlderVersions([])
+        for _ in 0..<(try count(minimumSize: 17, maximum: RequestBounds.dependencies)) {
+            older.jobs.append(JobExtras.Dependency(id: try jobID(), position: try varint()))
+        }
+        older.nextCheck = try bool() ? timestamp() : nil
+        return older
     }
 
     /// Any command with the tag `flow`.
@@ -163,6 +195,15 @@ extension ByteReader {
             let rule = try groupRule()
             return .flow(board: board, .setGroup(pattern: rule.pattern, rule.policy, resets: try bool()))
         case .deleteGroup: return .flow(board: board, .deleteGroup(pattern: try name()))
+        case .deleteSharedLimit: return .flow(board: board, .deleteSharedLimit(pattern: try name()))
+        case .pauseGroup:
+            let group = try name()
+            let flags = try flags(known: 0b111)
+            let reason = try flags.has(0) ? string() : nil
+            let until = try flags.has(1) ? timestamp() : nil
+            let milliseconds = try flags.has(2) ? varint() : nil
+            return .flow(board: board, .pauseGroup(group, reason: reason, until: until, milliseconds: milliseconds))
+        case .resumeGroup: return .flow(board: board, .resumeGroup(try name()))
         case .setSchedule: return .flow(board: board, .setSchedule(try schedule()))
         case .deleteSchedule: return .flow(board: board, .deleteSchedule(try name()))
         case .pauseSchedule: return .flow(board: board, .pauseSchedule(try name(), isPaused: try bool()))
@@ -173,10 +214,10 @@ extension ByteReader {
         }
     }
 
-    mutating func groupRule() throws(WireError) -> GroupRule {
-        let flags = try flags(known: 0b1111)
+    package mutating func groupRule() throws(WireError) -> GroupRule {
+        let flags = try flags(known: 0b1_1111)
         let pattern = try name()
-        var policy = GroupPolicy()
+        var policy = GroupPolicy(together: flags.has(4))
         if flags.has(0) { policy.running = Int(try signedVarint()) }
         if flags.has(1) { policy.weight = Int(try signedVarint()) }
         if flags.has(2) { policy.maxJobs = Int(try signedVarint()) }

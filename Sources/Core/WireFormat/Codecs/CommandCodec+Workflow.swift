@@ -112,7 +112,7 @@ extension CommandCodec {
         case .child(let job, let isDetached):
             writer.u8(ActionTag.child.rawValue)
             writer.newJob(job)
-            writer.bool(isDetached)
+            writer.varint(flag(isDetached, 0) | flag(job.namesNormalPriority, 1))
         case .attempt(let name, let error, let delay):
             writer.u8(ActionTag.attempt.rawValue)
             writer.string(name)
@@ -199,12 +199,19 @@ extension CommandCodec {
         case .unstored: .unstored
         case .sleep: .sleep(try decodeDeadline(&reader))
         case .signal: .signal(try reader.name(), timeout: try reader.bool() ? decodeDeadline(&reader) : nil)
-        case .child: .child(try reader.newJob(), isDetached: try reader.bool())
+        case .child: try decodeChild(&reader)
         case .attempt:
             .attempt(
                 of: try reader.name(), error: try reader.byteString(),
                 delayMilliseconds: try reader.bool() ? reader.varint() : nil)
         }
+    }
+
+    private static func decodeChild(_ reader: inout ByteReader) throws(WireError) -> NewStep.Action {
+        var job = try reader.newJob()
+        let flags = try reader.flags(known: job.priority == .normal ? 0b11 : 0b1)
+        job.namesNormalPriority = flags.has(1)
+        return .child(job, isDetached: flags.has(0))
     }
 
     private static func decodeDeadline(_ reader: inout ByteReader) throws(WireError) -> StepDeadline {

@@ -155,6 +155,13 @@ extension JobField {
             "held", .object(WorkflowHold.jsonSchema), "Why a worker couldn't go on. The job is offered again later.",
             get: .inExtras { $0.hold.map { .json($0.jsonText) } }),
         JobField(
+            "group_inherited", .flag, "True if the group is its caller's, and so doesn't count for fifo, max_jobs or a fan-in.",
+            get: .inExtras { $0.isGroupInherited ? .flag(true) : nil }, set: .flag { $0.isGroupInherited = $1 },
+            posted: { .flag($0.isGroupInherited) }),
+        JobField(
+            "superseded", .flag, "True if a newer job has taken its key, so that it is neither retried nor restored.",
+            get: .inExtras { $0.isSuperseded ? .flag(true) : nil }),
+        JobField(
             "warnings", .object([String].jsonSchema), "In the response to a restore or purge: what it means for the workflow.",
             get: .inExtras { _ in nil }),
         JobField("duplicate", .flag, "True in the response to a repeated post.", get: .ifDuplicate),
@@ -176,6 +183,10 @@ extension JobField {
             "on_conflict", .keyConflict,
             "What to do if another job holds the key. The default is same if that job has this name, and else refuse.",
             set: .keyConflict { $0.onConflict = $1 }, posted: { .text($0.key == nil ? nil : $0.chosenConflict?.name) }),
+        JobField(
+            "inherit", .flag,
+            "With false, a child, follow-up or on_trash job takes no tags, priority or group from the job that posts it.",
+            set: .flag { $0.inherits = $1 }, posted: { .json($0.inherits ? nil : Array("false".utf8)) }),
         JobField(
             "delay_ms", .bounded(0...limits.delayMilliseconds), set: .uint64 { $0.delayMilliseconds = $1 },
             posted: { .number($0.delayMilliseconds) }),

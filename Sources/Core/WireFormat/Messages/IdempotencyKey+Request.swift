@@ -21,7 +21,7 @@ extension IdempotencyKey {
     /// The digests cover the encoding of the command, so a new command needs nothing here.
     package convenience init?(_ text: String, for command: Command) {
         guard Self.refusal(of: text) == nil else { return nil }
-        let command = command.withoutHints.withoutExplicitSame.normalized.compacted
+        let command = command.withoutHints.inFormatSix.normalized.compacted
         let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: command)
         var content = ByteWriter()
         CommandCodec.append(call, to: &content)

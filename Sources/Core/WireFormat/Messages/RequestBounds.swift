@@ -37,7 +37,7 @@ package enum AnswerBounds {
     static let steps = limits.steps
     /// Also the maximum number of groups, schedules and times in an answer.
     static let boards = Int(limits.pageBoards)
-    static let groupRules = limits.groupRules
+    static let groupRules = limits.groupRules + limits.sharedGroupLimits
     /// The maximum number of pauses of one board.
     package static let pauses = 1 + limits.pausedNames
     /// The maximum number of reasons in an explanation.

@@ -29,6 +29,12 @@ extension ChaosAdmin {
         case .configure: try await client.configure(settings())
         case .setGroup: try await flow.setPolicy(policy(), for: pick(Self.patterns), resets: true)
         case .deleteGroup: try await flow.deletePolicy(for: pick(Self.patterns))
+        case .setSharedLimit:
+            let shared = GroupPolicy(running: pick([nil, 4]), rates: [.init(100, per: .seconds(1))], together: true)
+            try await flow.setPolicy(shared, for: pick(Self.patterns), resets: true)
+        case .deleteSharedLimit: try await flow.deletePolicy(for: pick(Self.patterns), together: true)
+        case .pauseGroup: try await flow.pauseGroup(pick(Self.groups), for: .milliseconds(300))
+        case .resumeGroup: try await flow.resumeGroup(pick(Self.groups))
         case .setSchedule: try await flow.set(newSchedule(schedule))
         case .deleteSchedule: try await flow.deleteSchedule(schedule)
         case .pauseSchedule: try await flow.pauseSchedule(schedule)
@@ -77,7 +83,7 @@ extension ChaosAdmin {
     private mutating func postKeyed() async throws {
         var job = NewJob(id: JobID.random(using: &random), name: "keyed")
         job.key = pick(["a", "b"])
-        job.onConflict = pick([.same, .refuse, .replace, .extendDelay])
+        job.onConflict = pick(KeyConflict.allCases)
         job.delay = .seconds(1)
         if job.onConflict == .extendDelay { job.maxDelay = .seconds(3) }
         _ = try await client.withIdempotencyKey("\(job.id)").post(job)

@@ -9,6 +9,7 @@ struct ChaosAdmin {
         case postGrouped, postDependant, postKeyed, work, workInSession, trash, restore, restoreWithDependants, purge, set
         case release, bulk, cancelBulk, pause, resume, configure, setGroup, deleteGroup, setSchedule, deleteSchedule
         case pauseSchedule, resumeSchedule, runSchedule, list, explain, history, listFlow, cancel, parents, stored
+        case setSharedLimit, deleteSharedLimit, pauseGroup, resumeGroup
 
         /// In snake case, like the names of the workers' operations.
         var name: String { rawValue.map { $0.isUppercase ? "_" + $0.lowercased() : String($0) }.joined() }

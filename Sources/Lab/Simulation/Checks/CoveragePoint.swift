@@ -152,6 +152,10 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case jointConfigurations = "joint_configurations"
     case nodesRemoved = "nodes_removed"
     case groupsAtLimit = "groups_at_limit"
+    case sharedLimitsReached = "shared_limits_reached"
+    case groupsInherited = "groups_inherited"
+    /// First claims of jobs whose key an earlier job in the trash has had.
+    case newerVersionsClaimed = "newer_versions_claimed"
     /// Posts that left their board with hardly any room under its `max_bytes`.
     case boardsAtMaxBytes = "boards_at_max_bytes"
     case scheduledRuns = "scheduled_runs"

@@ -10,11 +10,16 @@ struct SimulatedFlow {
     private var random: SplitMix64
     private var known: [JobID] = []
     private var held: [ClaimCredential] = []
+    private var tenants: SimulatedTenants
 
-    init(seed: UInt64) { random = SplitMix64(seed: seed) }
+    init(seed: UInt64) {
+        random = SplitMix64(seed: seed)
+        tenants = SimulatedTenants(seed: ~seed)
+    }
 
     /// Nil if the client is to work on the usual board.
     mutating func command(as who: String) -> Command? {
+        if random.below(3) == 0 { return tenants.command(as: who) }
         let dice = random.below(100)
         if dice < 25, let claim = held.popLast() {
             switch random.below(6) {
@@ -43,6 +48,9 @@ struct SimulatedFlow {
 
     mutating func took(_ outcome: Outcome) {
         switch outcome {
+        case .posted(let jobs, _) where jobs.first?.board == SimulatedTenants.board: break
+        case .claimed(let jobs) where jobs.first?.board == SimulatedTenants.board: tenants.took(outcome)
+        case .changed(let job) where job.board == SimulatedTenants.board: tenants.took(outcome)
         case .posted(let jobs, _): known = (known + jobs.map(\.id)).suffix(6)
         case .claimed(let jobs):
             held += jobs.map { ClaimCredential(board: Self.board, job: $0.id, who: $0.owner ?? "", fence: $0.fence) }
@@ -69,7 +77,7 @@ struct SimulatedFlow {
     private mutating func policy() -> GroupPolicy {
         GroupPolicy(
             running: pick([nil, 1, 1, 2]), rates: pick([[], [], [.init(10, per: .seconds(1))]]), weight: pick([nil, 3]),
-            order: pick([nil, nil, .fifo]), maxJobs: pick([nil, nil, 6]))
+            order: pick([nil, .ready, .fifo]), maxJobs: pick([nil, nil, 6]))
     }
 
     private mutating func scheduleCommand() -> FlowCommand {

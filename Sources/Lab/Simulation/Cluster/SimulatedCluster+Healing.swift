@@ -115,11 +115,11 @@ extension SimulatedCluster {
         report.consumed + checker.reference.workflows.progress + checker.reference.conversations.progress
     }
 
-    /// Without those of `SimulatedFlow`, whose schedules go on posting, and of `SimulatedResults`.
+    /// Without those of `SimulatedFlow`, whose schedules go on posting, and of `SimulatedTenants` and `SimulatedResults`.
     private var openJobs: Int {
         let machine = checker.reference.state.machine
         return machine.totals(state: nil) - machine.count(board: SimulatedFlow.board, state: nil)
-            - machine.count(board: SimulatedResults.board, state: nil)
+            - machine.count(board: SimulatedTenants.board, state: nil) - machine.count(board: SimulatedResults.board, state: nil)
     }
 
     /// Schedules keep up with log time, unless memory is short.

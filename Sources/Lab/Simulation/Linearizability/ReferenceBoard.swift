@@ -14,7 +14,7 @@ struct ReferenceBoard {
     private var facts: [JobID: (lost: Int?, place: UInt64?)] = [:]
     private var paused: [PausedName: BoardFlow] = [:]
     var bulk = BulkCheck()
-    private var flow = FlowCheck()
+    private var flow = (groups: FlowCheck(), tenants: TenantCheck())
     private(set) var results = ResultCheck()
     private(set) var details = ReferenceDetails()
     private(set) var workflows = WorkflowCheck()
@@ -69,7 +69,7 @@ struct ReferenceBoard {
             for (command, outcome) in zip(call.command.operations, outcome.ofOperations) {
                 try take(command, outcome.expanded(for: command), at: before + 1, in: entry, &coverage)
             }
-            try flow.checkBytes(after: call.command, outcome, in: state.machine, &coverage)
+            try flow.groups.checkBytes(after: call.command, outcome, in: state.machine, &coverage)
             if let name = call.key?.name { try checkKey(name, entry) }
         }
         let new = state.end(entry)
@@ -96,7 +96,8 @@ struct ReferenceBoard {
     private mutating func take(
         _ command: Command, _ outcome: Outcome, at position: UInt64, in entry: Entry, _ coverage: inout Coverage
     ) throws(Violation) {
-        flow.take(command, at: position)
+        flow.groups.take(command, at: position)
+        flow.tenants.take(command, outcome, at: position)
         try results.take(command, outcome, &coverage)
         try workflows.take(command, outcome, &coverage)
         if case .extend(_, let lease?, _, _) = command, case .changed(let job) = outcome, let end = job.leaseUntil,
@@ -144,7 +145,8 @@ struct ReferenceBoard {
 
     /// Fences increase, a job has at most one live claim, and a finished job is not claimed again.
     private mutating func take(_ event: JobEvent, isFailureOfStep: Bool, _ coverage: inout Coverage) throws(Violation) {
-        try flow.take(event, in: state.machine, &coverage)
+        try flow.groups.take(event, in: state.machine, &coverage)
+        try flow.tenants.take(event, in: state.machine, &coverage)
         try results.take(event, &coverage)
         try workflows.take(event, in: state.machine.format, &coverage)
         try conversations.take(event, isFailureOfStep: isFailureOfStep, in: state.machine, &coverage)

@@ -20,23 +20,54 @@ extension RouteTable {
             return .json(page, as: Answers.groupsPage, read: read)
         },
         Route(
+            method: .GET, path: "/v1/boards/{board}/groups/policies", operation: "listGroupPolicies", access: .node,
+            summary: "Lists all group policies and shared limits of a board.", query: reading,
+            answers: [.json("The policies.", Answers.policies)], refusals: ["unavailable"]
+        ) { request, services in
+            let (flow, read) = try await services.flow(reading: request)
+            return .json(try await flow.policies(), as: Answers.policies, read: read)
+        },
+        Route(
             method: .POST, path: "/v1/boards/{board}/groups/set", operation: "setGroupPolicy", access: .node,
             summary: "Sets the limits of the groups that match a pattern. Omitted limits are unchanged.", body: Schemas.setGroup,
-            answers: [.json("The board's policies.", Answers.policies)], refusals: ["unsupported", "unavailable"]
+            answers: [.json("The board's policies; of more than 64, those with this pattern.", Answers.policies)],
+            refusals: ["unsupported", "unavailable"]
         ) { request, services in
             let flow = services.flow(changing: request)
             try await flow.setPolicy(
                 request.body.groupPolicy, for: request.body.string("pattern") ?? "", resets: request.body.flag("reset") ?? false)
-            return try await policies(of: flow)
+            return try await policies(of: flow, request)
         },
         Route(
             method: .POST, path: "/v1/boards/{board}/groups/delete", operation: "deleteGroupPolicy", access: .node,
-            summary: "Deletes the policy with this pattern.", body: Schemas.deleteGroup,
-            answers: [.json("The remaining policies.", Answers.policies)], refusals: ["not_found", "unsupported", "unavailable"]
+            summary: "Deletes the policy or the shared limit with this pattern.", body: Schemas.deleteGroup,
+            answers: [.json("The remaining policies; of more than 64, those with this pattern.", Answers.policies)],
+            refusals: ["not_found", "unsupported", "unavailable"]
         ) { request, services in
             let flow = services.flow(changing: request)
-            try await flow.deletePolicy(for: request.body.string("pattern") ?? "")
-            return try await policies(of: flow)
+            try await flow.deletePolicy(
+                for: request.body.string("pattern") ?? "", together: request.body.flag("together") ?? false)
+            return try await policies(of: flow, request)
+        },
+        Route(
+            method: .POST, path: "/v1/boards/{board}/groups/pause", operation: "pauseGroup", access: .node,
+            summary: "Stops the claims of one group. It replaces an earlier pause.", body: Schemas.pauseGroup,
+            answers: [.json("The group.", GroupStatus.jsonSchema)], refusals: ["too_large", "unsupported", "unavailable"]
+        ) { request, services in
+            let flow = services.flow(changing: request)
+            try await flow.pauseGroup(
+                request.body.string("group") ?? "", reason: request.body.string("reason"),
+                until: request.body.string("until").flatMap { RFC3339.parse($0) }, for: request.body.milliseconds("for_ms"))
+            return try await group(of: flow, request)
+        },
+        Route(
+            method: .POST, path: "/v1/boards/{board}/groups/resume", operation: "resumeGroup", access: .node,
+            summary: "Ends the pause of a group.", body: Schemas.resumeGroup,
+            answers: [.json("The group.", GroupStatus.jsonSchema)], refusals: ["unsupported", "unavailable"]
+        ) { request, services in
+            let flow = services.flow(changing: request)
+            try await flow.resumeGroup(request.body.string("group") ?? "")
+            return try await group(of: flow, request)
         },
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/restore-with-dependants", operation: "restoreJobWithDependants",
@@ -49,9 +80,15 @@ extension RouteTable {
         },
     ]
 
-    private static func policies(of flow: FlowControl) async throws -> RouteResponse {
-        let rules = try await JobboardError.reading { try await flow.groups(limit: 1).rules }
+    private static func policies(of flow: FlowControl, _ request: RouteRequest) async throws -> RouteResponse {
+        let pattern = request.body.string("pattern") ?? "*"
+        let rules = try await JobboardError.reading { try await flow.groups(matching: pattern, limit: 1).rules }
         return .json(rules, as: Answers.policies)
+    }
+
+    private static func group(of flow: FlowControl, _ request: RouteRequest) async throws -> RouteResponse {
+        let name = request.body.string("group") ?? ""
+        return .json(try await JobboardError.reading { try await flow.group(name) }, as: GroupStatus.jsonTable)
     }
 }
 
@@ -70,6 +107,7 @@ extension RequestJSON {
             GroupPolicy.Rate($0.count("count") ?? 0, per: $0.milliseconds("per_ms") ?? .zero, burst: $0.count("burst"))
         }
         return GroupPolicy(
-            running: count("running"), rates: rates, weight: count("weight"), order: word("order"), maxJobs: count("max_jobs"))
+            running: count("running"), rates: rates, weight: count("weight"), order: word("order"), maxJobs: count("max_jobs"),
+            together: flag("together") ?? false)
     }
 }

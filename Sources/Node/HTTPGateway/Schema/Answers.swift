@@ -62,10 +62,12 @@ enum Answers {
         .key("position") { $0.position },
     ])
     static let policies = JSONTable<[GroupRule]>([
-        .key("policies", as: .array(GroupRule.jsonSchema, count: 0...Schemas.limits.groupRules)) { $0 }
+        .key("policies", as: .array(GroupRule.jsonSchema, count: 0...(.max)), "By pattern, and then the shared limits.") { $0 }
     ])
     static let groupsPage = JSONTable<GroupsPage>([
-        .keys(of: policies) { $0.rules }, .key("groups") { $0.groups }, .cursor { $0.cursor },
+        .keys(of: policies) { $0.rules },
+        .key("policy_count", "If it exceeds 64, policies has only those with exactly the given pattern.") { $0.ruleCount },
+        .key("groups") { $0.groups }, .cursor { $0.cursor },
     ])
     static let schedule = JSONTable<(status: ScheduleStatus, warning: String?)>([
         .keys(of: ScheduleStatus.jsonTable) { $0.status },

@@ -117,12 +117,12 @@ extension Schemas {
         .optional("in", .bool, "Posts."), .optional("out", .bool, "Claims."),
         .optional("name", name, "Only jobs with this name."),
     ]
-    static let pause = Schema.object(
-        chosenFlow + [
-            .optional("reason", .free(bytes: limits.reasonBytes)),
-            .optional("until", moment, "When the pause ends automatically."),
-            .optional("for_ms", .number(1...limits.delayMilliseconds), "How long the pause lasts; an alternative to until."),
-        ])
+    private static let pauseTerms: [Schema.Field] = [
+        .optional("reason", .free(bytes: limits.reasonBytes)),
+        .optional("until", moment, "When the pause ends automatically."),
+        .optional("for_ms", .number(1...limits.delayMilliseconds), "How long the pause lasts; an alternative to until."),
+    ]
+    static let pause = Schema.object(chosenFlow + pauseTerms)
     static let resume = Schema.object(chosenFlow)
     static let settings = Schema.object([
         .optional("keep_complete", .number(0...UInt64(limits.ownCompletedJobs))),
@@ -172,7 +172,9 @@ extension Schemas {
 
     private static let policy = GroupRule.jsonTable.fields
     static let setGroup = Schema.object(policy + [.optional("reset", .bool, "Removes the limits that are omitted.")])
-    static let deleteGroup = Schema.object(policy.filter(\.isRequired))
+    static let deleteGroup = Schema.object(policy.filter { $0.isRequired || $0.name == "together" })
+    static let pauseGroup = Schema.object([.required("group", group)] + pauseTerms)
+    static let resumeGroup = Schema.object([.required("group", group)])
     static let setSchedule = Schedule.settingsTable.schema
 
     // MARK: Sessions

@@ -24,7 +24,9 @@ extension Command {
         case .startBulk(let want): [(LogKey.bulk, "\(want.action.name) \(want.filter)")]
         case .cancelBulk(let id): [(LogKey.bulk, "\(id)")]
         case .pause, .resume: [(LogKey.jobName, facts.name)]
-        case .flow(_, .setGroup), .flow(_, .deleteGroup): [(LogKey.group, facts.name)]
+        case .flow(_, .setGroup), .flow(_, .deleteGroup), .flow(_, .deleteSharedLimit), .flow(_, .pauseGroup),
+            .flow(_, .resumeGroup):
+            [(LogKey.group, facts.name)]
         case .flow(_, .setSchedule), .flow(_, .deleteSchedule), .flow(_, .pauseSchedule), .flow(_, .runSchedule):
             [(LogKey.schedule, facts.name)]
         default: [(LogKey.job, facts.job.map { "\($0)" })]

@@ -8,6 +8,7 @@ struct BoardSetup {
     private(set) var settings = BoardSettings()
     private(set) var pauses: [BoardPause] = []
     private(set) var rules: [GroupRule] = []
+    private(set) var pausedGroups: [GroupStatus] = []
     private(set) var schedules: [ScheduleStatus] = []
 
     init(of board: String, in client: JobboardClient) async throws(JobboardError) {
@@ -16,12 +17,28 @@ struct BoardSetup {
         settings = status.settings
         pauses = status.pauses
         let flow = client.flowControl(board: board)
-        rules = try await flow.groups(limit: 1).rules
+        rules = Self.withStatedOrders(try await flow.policies())
         var cursor: String? = ""
+        while let from = cursor {
+            let page = try await flow.groups(cursor: from)
+            pausedGroups += page.groups.filter { $0.limitedBy == .groupPaused }
+            cursor = page.cursor
+        }
+        cursor = ""
         while let from = cursor {
             let page = try await flow.schedules(cursor: from)
             schedules += page.schedules
             cursor = page.cursor
+        }
+    }
+
+    /// Below a `fifo` policy, one from before format 7 may lack the order that the target demands.
+    private static func withStatedOrders(_ rules: [GroupRule]) -> [GroupRule] {
+        let ordered = rules.filter { $0.policy.order == .fifo && GroupRule.prefix(of: $0.pattern) != nil }
+        return rules.map { rule in
+            var policy = rule.policy
+            if !policy.together, ordered.contains(where: { $0.covers(rule.pattern) }) { policy.order = policy.order ?? .ready }
+            return GroupRule(pattern: rule.pattern, policy: policy)
         }
     }
 
@@ -50,6 +67,10 @@ struct BoardSetup {
     private func pause(_ wanted: BoardFlow, in client: JobboardClient) async throws(JobboardError) {
         // A board refuses a pause that is over.
         let soon = JobTimestamp.now.adding(milliseconds: 5000)
+        for group in pausedGroups where group.limitedUntil ?? soon >= soon {
+            let flow = client.flowControl(board: board)
+            try await flow.pauseGroup(group.name, reason: group.pauseReason, until: group.limitedUntil)
+        }
         for pause in pauses where !pause.flow.isDisjoint(with: wanted) && pause.until ?? soon >= soon {
             try await client.pause(
                 pause.flow.intersection(wanted), name: pause.name, reason: pause.reason, until: pause.until, board: board)

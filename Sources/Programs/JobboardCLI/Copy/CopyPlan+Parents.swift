@@ -45,7 +45,7 @@ extension CopyPlan {
         var batches: [String: Batch] = [:]
         let planned = Set(steps.map(\.job.id))
         for job in staying where !planned.contains(job.id) {
-            if let group = job.group { batches[group, default: Batch()].add(job.id, job.state) }
+            if let group = job.ownGroup { batches[group, default: Batch()].add(job.id, job.state) }
         }
         var waiting: [(offset: Int, group: String)] = []
         for (offset, step) in steps.enumerated() {
@@ -64,7 +64,7 @@ extension CopyPlan {
                     steps[offset].lose(.parents)
                 }
             }
-            if let group = step.job.group { batches[group, default: Batch()].add(step.job.id, step.state) }
+            if let group = step.job.ownGroup { batches[group, default: Batch()].add(step.job.id, step.state) }
         }
         for (offset, group) in waiting where parentage.parts[steps[offset].job.id].map(Set.init) != batches[group]?.parts ?? [] {
             steps[offset].lose(.parents)

@@ -99,7 +99,7 @@ struct CopyPlan {
                     continue
                 }
                 replaced.append(old)
-                replacedGroups.insert(old.group)
+                replacedGroups.insert(old.ownGroup)
             }
             let awaitsCompensation: Bool = job.state == .trashed && toCompensate.contains(job.id)
             let copy: StepCopy? = StepCopy(job, awaitsCompensation: awaitsCompensation)
@@ -112,7 +112,7 @@ struct CopyPlan {
             }
             states[job.id] = step.state
             posted.insert(job.id)
-            postedGroups.insert(job.group)
+            postedGroups.insert(job.ownGroup)
             steps.append(step)
         }
         replaced.reverse()
@@ -134,15 +134,15 @@ struct CopyPlan {
         let awaited = Set(steps.flatMap(\.job.after))
         let awaitedGroups = Set(steps.compactMap(\.job.afterGroup))
         var trashed = Set(inTarget.map(\.id))
-        var trashedGroups = Set(inTarget.compactMap(\.group) + steps.filter(\.isTrashed).compactMap(\.job.group))
+        var trashedGroups = Set(inTarget.compactMap(\.ownGroup) + steps.filter(\.isTrashed).compactMap(\.job.ownGroup))
         for (offset, step) in steps.enumerated() {
             let job = step.job
-            steps[offset].isAwaited = awaited.contains(job.id) || job.group.map(awaitedGroups.contains) == true
+            steps[offset].isAwaited = awaited.contains(job.id) || job.ownGroup.map(awaitedGroups.contains) == true
             let isAffected = job.after.contains(where: trashed.contains) || job.afterGroup.map(trashedGroups.contains) == true
             steps[offset].outlivesTrash = isAffected && !step.isTrashed && job.afterFailed == .trash
             guard step.isTrashed || steps[offset].outlivesTrash else { continue }
             trashed.insert(job.id)
-            if let group = job.group { trashedGroups.insert(group) }
+            if let group = job.ownGroup { trashedGroups.insert(group) }
         }
     }
 
@@ -161,8 +161,11 @@ struct CopyPlan {
 
     /// The copy of a job that runs at most once, and has begun, must not run.
     private static func plainStep(_ job: Job) -> Step {
-        let reason: String? = job.isInLastClaim ? "outcome unknown: copied while it ran" : job.lastFailure
-        return Step(job: NewJob(repeating: job), isTrashed: job.state == .trashed || job.isInLastClaim, reason: reason)
+        var reason: String? = job.isInLastClaim ? "outcome unknown: copied while it ran" : job.lastFailure
+        // Its copy has no key, so only a cancel keeps it from running after the newer version.
+        if job.isSuperseded { reason = BulkRequest.Caution.cancelled.rawValue }
+        let isTrashed = job.state == .trashed || job.isInLastClaim || job.isSuperseded
+        return Step(job: NewJob(repeating: job), isTrashed: isTrashed, reason: reason)
     }
 
     private static func withDependants(_ selected: Set<JobID>, in source: [Job]) -> Set<JobID> {
@@ -176,7 +179,7 @@ struct CopyPlan {
         var blocked = source.indices.filter { source[$0].state == .trashed && selected.contains(source[$0].id) }
         while let offset = blocked.popLast() {
             let job = source[offset]
-            let ofGroup = job.group.flatMap { afterGroup.removeValue(forKey: $0) } ?? []
+            let ofGroup = job.ownGroup.flatMap { afterGroup.removeValue(forKey: $0) } ?? []
             let dependants = (afterJob.removeValue(forKey: job.id) ?? []) + ofGroup
             wanted.formUnion(dependants.map { source[$0].id })
             blocked += dependants

@@ -59,7 +59,7 @@ struct CopySource {
         var parentage = Parentage()
         let unsure = children.filter { $0.hasParts || !$0.singleParents.allSatisfy { jobs[$0] != nil } }
         guard let client else {
-            let groups = Dictionary(grouping: jobs.values.filter { $0.group != nil }, by: \.group)
+            let groups = Dictionary(grouping: jobs.values.filter { $0.ownGroup != nil }, by: \.ownGroup)
             for job in unsure where job.hasParts {
                 // Only the count shows that none has finished.
                 let parts = groups[job.parentGroup, default: []]

@@ -33,6 +33,7 @@ struct ListedJob: Sendable {
         extras.schedule = row["schedule"]?.value.string
         extras.parents = try Self.parents(in: row)
         if row.isTrue(Self.lastClaimKey) { extras.marks.insert(.isLastClaim) }
+        if row.isTrue("superseded") { extras.marks.insert(.isSuperseded) }
         workflow.steps = StepList(try row.list("steps").map { (step: ListedFields) throws(JobboardError) in try step.step() })
         workflow.inbox = try row.signals()
         try ListedPosts.read(row, into: &workflow)
@@ -76,6 +77,7 @@ struct ListedJob: Sendable {
         workflow.hook = post.onTrash
         var extras = extras
         extras.group = post.group
+        extras.isGroupInherited = post.isGroupInherited
         extras.after = post.after.map { JobExtras.Dependency(id: $0) }
         extras.afterGroup = post.afterGroup
         extras.afterFailed = post.afterFailed

@@ -13,7 +13,7 @@ enum PostingOrder {
         var firstOfGroup: [[UInt8]: Int] = [:]
         for (offset, job) in jobs.enumerated().reversed() {
             offsets[job.id] = offset
-            if let group = job.group, job.state != .complete { firstOfGroup[Array(group.utf8)] = offset }
+            if let group = job.ownGroup, job.state != .complete { firstOfGroup[Array(group.utf8)] = offset }
         }
         func needs(of job: Job) -> [Int] {
             let singles = (job.after + job.singleParents).compactMap { offsets[$0] }

@@ -37,8 +37,9 @@ struct StepWriter {
         }
         let status = try await client.boardStatusOrEmpty(board)
         if status.pauses.contains(where: { $0.flow.contains(.claims) }) { throw refusal("resume the claims") }
-        let rules = try await client.flowControl(board: board).groups(limit: 1).rules
-        if jobs.contains(where: { $0.group.flatMap { GroupRule.first(of: rules, for: $0) } != nil }) {
+        let rules = try await client.flowControl(board: board).policies()
+        let groups = Set(jobs.compactMap(\.group))
+        if rules.contains(where: { $0.pattern == "*" && $0.policy.together || groups.contains(where: $0.covers) }) {
             throw refusal("delete the group policies")
         }
         if try await client.explainClaim(worker: Self.worker, board: board).waitingClaims > 0 {
@@ -166,8 +167,11 @@ struct StepWriter {
         // The race is won at once again, so this job isn't posted.
         if step.kind == .child, step.state == .withdrawn { return .child(NewJob(name: "withdrawn child")) }
         if let link = step.child {
-            if let child = children[link.id] { return .child(child.job, isDetached: child.isDetached) }
-            return .child(NewJob(id: standIn(for: link.id), name: completeChildren[link.id] ?? "forgotten child"))
+            let child = children[link.id]
+            var job = child?.job ?? NewJob(id: standIn(for: link.id), name: completeChildren[link.id] ?? "forgotten child")
+            // A copy has all that its original has inherited.
+            job.inherits = false
+            return .child(job, isDetached: child?.isDetached ?? false)
         }
         if step.kind == .sleep { return .sleep(end ?? Self.atOnce) }
         return step.state == .unstored ? .unstored : step.state == .failed ? .error(step.value) : .value(step.value)

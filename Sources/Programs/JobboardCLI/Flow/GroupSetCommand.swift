@@ -8,14 +8,15 @@ import Primitives
 /// `jobboard group set`.
 struct GroupSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set", abstract: "Set the limits of each group that matches a pattern.",
+        commandName: "set", abstract: "Set the limits of the groups that match a pattern.",
         discussion: """
             Limits that you omit are unchanged. Only one policy applies to a group: the one with its exact name, or else the one \
-            with the longest prefix.
+            with the longest prefix. Besides that, all shared limits apply whose patterns match.
 
             Examples:
               jobboard group set 'customer:*' --running 2 --rate 30/1m --burst 5
               jobboard group set 'account:*' --running 1 --order fifo
+              jobboard group set 'customer:*' --together --running 50 --rate 100/1s
 
             Manual: Docs/Flow.md#concurrency-and-rate-limits, Docs/JobRules.md#groups
             """)
@@ -49,6 +50,9 @@ struct GroupSetCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Refuse posts beyond this many unclaimed and claimed jobs.", valueName: "number"))
     var maxJobs: Int?
 
+    @Flag(help: "Set a shared limit: --running and --rate bind all matching groups in sum, and '*' the whole board.")
+    var together = false
+
     @Flag(help: "Remove the limits that are omitted.")
     var reset = false
 
@@ -65,11 +69,12 @@ struct GroupSetCommand: AsyncParsableCommand {
             rate.burst = index < bursts.count ? bursts[index] : nil
             return rate
         }
-        return GroupPolicy(running: running, rates: parsed, weight: weight, order: order, maxJobs: maxJobs)
+        return GroupPolicy(running: running, rates: parsed, weight: weight, order: order, maxJobs: maxJobs, together: together)
     }
 
     func validate() throws {
-        if try policy() == GroupPolicy(), !reset { throw ValidationError("specify at least one limit, such as --running 2") }
+        guard try policy() == GroupPolicy(together: together), !reset else { return }
+        throw ValidationError("specify at least one limit, such as --running 2")
     }
 
     /// Nil unless the pattern is a prefix as regular expressions, AMQP or SQL write it. `eu.*` is a prefix of ours.
@@ -93,8 +98,8 @@ struct GroupSetCommand: AsyncParsableCommand {
         try await options.withFlow { flow in
             guard try options.allows("set the policy for groups '\(pattern)'") else { return }
             try await flow.setPolicy(policy, for: pattern, resets: reset)
-            let rule = try await JobboardError.reading { try await flow.groups(limit: 1).rule(pattern) }
-            try GroupPrinter.print(rule, options.format)
+            let page = try await JobboardError.reading { try await flow.groups(matching: pattern, limit: 1) }
+            try GroupPrinter.print(page.rule(pattern, together: together), options.format)
         }
     }
 }

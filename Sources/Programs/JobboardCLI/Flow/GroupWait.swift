@@ -17,7 +17,7 @@ enum GroupWait {
             return "no job is known in group \(job.parentGroup ?? "") on board \(job.board), so this job does not wait for it"
         }
         // Nothing can wait for a new job but through its group.
-        guard job.afterGroup != nil, let group = job.group, let other = try? await waiter(for: group, before: job, client)
+        guard job.afterGroup != nil, let group = job.ownGroup, let other = try? await waiter(for: group, before: job, client)
         else { return nil }
         return "this job will wait forever: it depends on job \(other), which waits for group \(group); cancel one of them"
     }
@@ -49,7 +49,7 @@ enum GroupWait {
             var filter = JobFilter()
             try filter.add(.group(name))
             let query = JobsQuery(board: board, filter: filter, limit: jobsPerGroup)
-            return try await client.page(of: query, timeout: .seconds(1)).jobs
+            return try await client.page(of: query, timeout: .seconds(1)).jobs.filter { !$0.isGroupInherited }
         }
     }
 }

@@ -16,7 +16,7 @@ struct JobDefaults: Sendable {
         } else if !template.details.isEmpty, let merged = Self.merged(job.details, template.details) {
             job.details = merged.json
         }
-        take(\.priority, unless: "priority")
+        if template.priority != .normal || template.namesNormalPriority { take(\.priority, unless: "priority") }
         take(\.book, unless: "book")
         take(\.group, unless: "group")
         take(\.tags, unless: "tags")

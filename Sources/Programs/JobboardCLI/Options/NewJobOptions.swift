@@ -67,7 +67,8 @@ struct NewJobOptions: ParsableArguments {
     }
 
     func newJob(named name: String, id: JobID? = nil) throws(CommandFailure) -> NewJob {
-        var job = NewJob(id: id, name: name, priority: priority ?? .normal)
+        var job = NewJob(id: id, name: name)
+        if let priority { job.priority = priority }
         if let details { job.details = try JSONArgument.read(details, option: "--details") }
         job.group = group
         job.tags = tags

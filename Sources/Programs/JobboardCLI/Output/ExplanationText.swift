@@ -91,6 +91,11 @@ enum ExplanationText {
         case .groupLimit: return "group_limit: group \(group) is at its limit with \(jobs) running" + others
         case .groupRate: return "group_rate: group \(group) has used up its rate" + until
         case .groupOrder: return "group_order: group \(group) is fifo, and an older job goes first" + others
+        case .groupPaused:
+            return "group_paused: group \(reason.name ?? "") is paused" + until + (reason.text.map { ": \($0)" } ?? "")
+        case .sharedLimit: return "shared_limit: groups '\(group)' are together at their limit with \(jobs) running"
+        case .sharedRate: return "shared_rate: groups '\(group)' have used up the rate that they share" + until
+        case .olderVersion: return "older_version: it waits for the runs and on_trash jobs of earlier jobs with its key" + others
         case .after where reason.text != nil:
             return "after: group \(group) has " + (jobs == 0 ? "jobs in the trash" : "\(jobs) jobs left") + others
         case .after where reason.jobs != nil: return "after: \(jobs) of the board's jobs wait for others"

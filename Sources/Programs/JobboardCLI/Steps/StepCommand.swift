@@ -122,6 +122,9 @@ struct StepCommand: ScriptCommand {
         @Option(help: ArgumentHelp("The child's key. If a job of this name holds it, wait for that one.", valueName: "key"))
         var key: String?
 
+        @Flag(help: "Give the child nothing of this job's priority, tags and group.")
+        var noInherit = false
+
         @OptionGroup var children: ChildOptions
         @OptionGroup var board: BoardOptions
         @OptionGroup var cluster: ClusterOptions
@@ -130,6 +133,7 @@ struct StepCommand: ScriptCommand {
             var child = try fields.newJob(named: name, id: .random())
             child.markIDAsMadeUp()
             child.key = key
+            child.inherits = !noInherit
             let call = children.call(child, as: options.step)
             try await options.withRun(board, cluster) { run in
                 let request = ScriptReplay.Request.calls([call], list: nil, board: children.childBoard ?? run.board)

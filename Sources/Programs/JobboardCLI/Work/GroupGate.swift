@@ -55,7 +55,7 @@ final class GroupGate: Sendable {
     /// A worker that may not read the policy assumes the strictest.
     private func maxRunning(in group: String, on board: String) async -> Int {
         let flow = client.flowControl(board: board, timeout: .seconds(1))
-        guard let page = try? await flow.groups(matching: group, limit: 1) else { return 1 }
-        return GroupRule.first(of: page.rules, for: group)?.policy.running ?? .max
+        guard let status = try? await flow.group(group) else { return 1 }
+        return status.rule?.policy.running ?? .max
     }
 }
