@@ -28,7 +28,7 @@ def test_a_search(broker):
 @pytest.mark.long
 def test_the_recipe_for_erasing_a_customer(broker):
     section = (ROOT / "Docs/JobRules.md").read_text().split("### Erasing every copy")[1]
-    recipe = re.findall(r"(?s)```sh\n(.*?)```", section)[0].replace("ann@example.com", f'"{NAME}"')
+    recipe = re.findall(r"(?s)```sh\n(.*?)```", section)[1].replace("ann@example.com", f'"{NAME}"')
     with Board().start() as node:
         url = node.url(1).replace("http", "jobboard")
         send_tasks(broker.app(broker_url=url, options={"prefix": ""}, task_default_queue="shop"))

@@ -3,6 +3,7 @@
 import os
 import re
 from pathlib import Path
+from typing import Any
 
 import jobboard
 import pytest
@@ -13,7 +14,7 @@ from jobboard._nodes import TIMEOUT, wait_for
 
 ROOT = Path(__file__).parents[2]
 SECTION = (ROOT / "Docs/JobRules.md").read_text().split("### Erasing every copy")[1].split("\n## ")[0]
-FIND, ERASE = re.findall(r"(?s)```sh\n(.*?)```", SECTION)
+BY_TAG, FIND, ERASE = re.findall(r"(?s)```sh\n(.*?)```", SECTION)
 
 
 def make_app(url: str) -> jobboard.App:
@@ -64,12 +65,19 @@ def make_app(url: str) -> jobboard.App:
     return app
 
 
-def post_for(app: jobboard.App, number: int, address: str) -> None:
-    """Only one copy has the address, so the others must be found by their links."""
-    tasks, data = app.tasks, f"secret-{number}-data"
-    own = {name: task.using(tags=[f"customer:{number}"]) for name, task in tasks.items()}
+def post_tagged(app: jobboard.App, number: int) -> dict[str, Any]:
+    """Posts jobs whose descendants have their data. Returns the tasks with the customer's tag."""
+    data = f"secret-{number}-data"
+    own = {name: task.using(tags=[f"customer:{number}"]) for name, task in app.tasks.items()}
     own["order"].post(data)
     own["account"].post(data)
+    app.client.cancel(own["echo"].using(delay="1h", on_trash=NewJob("echo", {"data": data})).post(data))
+    return own
+
+
+def post_for(app: jobboard.App, number: int, address: str) -> None:
+    """Only one copy has the address, so the others must be found by their links."""
+    tasks, own = app.tasks, post_tagged(app, number)
     tasks["report"].post(number)
     tasks["report"].post(number, is_continued=True)
     own["profile"].using(key=f"profile:{number}", key_for="1h").post(number)
@@ -77,9 +85,7 @@ def post_for(app: jobboard.App, number: int, address: str) -> None:
     tasks["collect"].using(after=own["profile"].post(number)).post()
     own["profile"].using(group=f"batch:{number}").post(number)
     tasks["collect"].using(after_group=f"batch:{number}").post()
-    tasks["echo"].post([address, data])
-    undo = NewJob("echo", {"data": data})
-    app.client.cancel(own["echo"].using(delay="1h", on_trash=undo).post(data))
+    tasks["echo"].post([address, f"secret-{number}-data"])
 
 
 @pytest.mark.long
@@ -103,6 +109,11 @@ def test_the_recipe_erases_every_copy_and_no_job_of_another_customer() -> None:
 
         post_for(app, 8, "bob@example.com")
         others = work()
+        post_tagged(app, 6)["echo"].using(delay="1h").post("secret-6-data")
+        jobboard.Worker(app, boards=["shop", "mail"], ttl="1h", until_idle=0).run()
+        for board in ("shop", "mail"):
+            type_in(f"export JOBBOARD_BOARD={board}\n{BY_TAG.replace('customer:7', 'customer:6')}")
+        assert work() == others
         post_for(app, 7, "ann@example.com")
         work()
         others |= {job.uuid for job in app.client.jobs(stored=True, tag="customer:9")}
@@ -113,4 +124,4 @@ def test_the_recipe_erases_every_copy_and_no_job_of_another_customer() -> None:
         type_in(ERASE)
         assert stored() == others
         node.kill()
-        assert files_with(b"secret-7-", node.folder / "n1") == [] != files_with(b"secret-8-", node.folder / "n1")
+        assert [bool(files_with(b"secret-%d-" % number, node.folder / "n1")) for number in (6, 7, 8)] == [False, False, True]

@@ -30,7 +30,7 @@ LANGUAGES = {
 }
 #: The tab groups of each page, in order.
 PAGES = {
-    "Jobs": ["worker", "post", "delay", "retries", "key", "cancel"],
+    "Jobs": ["worker", "post", "delay", "retries", "batch", "key", "cancel"],
     "Flow": ["group", "policy", "schedule", "after"],
     "Workflows": ["steps", "signal", "children"],
     "Recipes": ["follow-up"],
@@ -103,6 +103,8 @@ def test_the_tabs_do_what_the_pages_say(language: str) -> None:
         wait_for(lambda: poster.poll() is not None or len(posted(node)) >= 8, "the posts")
         assert poster.poll() is None
         order, album, upload, delayed, retried, keyed, grouped, plain = posted(node)
+        # The worker's first claim gets both.
+        texts = [node.ask("post", "index", "--details", '"a"', "--priority", "very_high")[0] for _ in range(2)]
         worker = start(language, "work", node)
         wait_for(lambda: worker.poll() is not None or (poster.poll() is not None and not node.ask("list")), "an empty board")
         assert (worker.poll(), poster.poll()) == (None, 0)
@@ -130,5 +132,6 @@ def test_the_tabs_do_what_the_pages_say(language: str) -> None:
         assert [step["name"] for step in steps] == ["charge", "approval", "cool-off"]
         assert (steps[0]["value"].strip(), result(order["uuid"])) == ("receipt-7", "ann")
         assert result(album["uuid"]) == ["small-a.png", "small-b.png"]
+        assert [result(job["uuid"]) for job in texts] == [0, 1]
         (follow_up,) = node.ask("show", upload["uuid"])[0]["follow_ups"]
         assert result(follow_up) == "small-new.png"

@@ -20,6 +20,7 @@ var (
 	order  = jobboard.NewTask[Order, string]("order")
 	album  = jobboard.NewTask[Album, []string]("album")
 	upload = jobboard.NewTask[Image, any]("upload")
+	index  = jobboard.NewTask[string, int]("index")
 )
 
 // tab worker
@@ -34,11 +35,22 @@ var resize = jobboard.NewTask[Image, string]("resize")
 
 func charge(id int) (string, error) { return fmt.Sprint("receipt-", id), nil }
 
+func insertAll(jobs []*jobboard.BatchJob[string, int]) error {
+	for row, job := range jobs {
+		job.SetResult(row)
+	}
+	return nil
+}
+
 // tab worker
 func work(ctx context.Context, client *jobboard.Client) error {
 	worker := jobboard.NewWorker(client, jobboard.WorkerConfig{})
 	resize.Handle(worker, func(ctx context.Context, job *jobboard.Job[Image]) (string, error) {
 		return "small-" + job.Details.File, nil
+	})
+	// tab batch
+	index.HandleBatch(worker, 500, func(ctx context.Context, jobs []*jobboard.BatchJob[string, int]) error {
+		return insertAll(jobs) // calls SetResult or SetError on each
 	})
 	// tab steps
 	order.Handle(worker, func(ctx context.Context, job *jobboard.Job[Order]) (string, error) {

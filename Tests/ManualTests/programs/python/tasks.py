@@ -17,6 +17,17 @@ def charge(id: int) -> str:
     return f"receipt-{id}"
 
 
+def insert_all(texts: list[str]) -> list[int]:
+    return list(range(len(texts)))
+
+
+# tab batch
+@app.task(batch=500)
+def index(texts: list[str]) -> list[int]:
+    return insert_all(texts)
+    # end
+
+
 # tab steps
 @app.task
 def order(id: int) -> str:

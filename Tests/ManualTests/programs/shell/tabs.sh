@@ -41,12 +41,20 @@ case ${1:-$JOBBOARD_NAME} in
     work)
         # shellcheck disable=SC2016 # The text is a script.
         echo 'echo "receipt-$1"' >charge.sh
+        echo "jq -cs 'to_entries[] | {uuid: .value.uuid, result: .key}'" >insert-all.sh
+        jobboard work --who w1 --name index --batch 500 --until-idle 100ms -- sh "$0"
         exec jobboard work --who w1 -- sh "$0"
         ;;
     resize)
         # tab worker
         # resize.sh; run it with: jobboard work --who w1 --name resize -- sh resize.sh
         jq '"small-" + .file' | jobboard consume "$JOBBOARD_JOB" --fence "$JOBBOARD_FENCE" --result -
+        # end
+        ;;
+    index)
+        # tab batch
+        # index.sh; run it with: jobboard work --who w1 --name index --batch 500 -- sh index.sh
+        sh insert-all.sh >"$JOBBOARD_OUTCOMES"    # a line of JSON for each job, in and out
         # end
         ;;
     order)

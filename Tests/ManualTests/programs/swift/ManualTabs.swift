@@ -28,10 +28,14 @@ struct ManualTabs {
 
     static func charge(_ id: Int) -> String { "receipt-\(id)" }
 
+    static func insertAll(_ texts: [String]) -> [Int] { Array(texts.indices) }
+
     static func work(_ client: JobboardClient) async throws {
         // tab worker
         let worker = JobboardWorker(board: client, name: "w1")
         worker.register("resize", Image.self) { image, _ in "small-\(image.file)" }
+        // tab batch
+        worker.register("index", String.self, batch: 500) { texts, _ in insertAll(texts) }
         // tab steps
         worker.register("order", Order.self) { order, context in
             _ = try await context.step("charge") { charge(order.id) }

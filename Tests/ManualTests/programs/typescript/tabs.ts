@@ -7,7 +7,10 @@ const resize = app.task("resize", async ({ file }: { file: string }) => `small-$
 // end
 
 const charge = (id: number) => `receipt-${id}`;
+const insertAll = (texts: string[]) => [...texts.keys()];
 
+// tab batch
+app.task("index", { batch: 500 }, async (texts: string[]) => insertAll(texts));
 // tab steps
 app.task("order", async ({ id }: { id: number }, run) => {
   await run.step("charge", () => charge(id));
