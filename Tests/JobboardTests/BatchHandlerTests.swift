@@ -100,6 +100,21 @@ import Testing
         #expect([["16", "1"], ["16", "2", "1"]].contains(bench.notes.all))
     }
 
+    @Test func `jobs that have lost claims are on the board while another of them runs`() async throws {
+        let ids = try await post(1...3)
+        _ = try await bench.board.claimNext(
+            worker: "crashed", count: 3, wait: .zero, lease: .seconds(1), priorities: [], name: nil, board: nil, timeout: nil)
+        try await bench.board.advance(by: .seconds(600))
+        var configuration = JobboardWorker.Configuration()
+        configuration.concurrency = 1
+        let worker = JobboardWorker(board: bench.board, name: "w", configuration: configuration, clock: bench.board.clock)
+        worker.register("a", Int.self, batch: 3) { [self] _, _ -> Void in
+            bench.notes.add("\(try await jobs(ids).count { $0.state == .claimed })")
+        }
+        try await bench.board.advance(by: .seconds(1), running: worker)
+        #expect(bench.notes.all == ["1", "1", "1"])
+    }
+
     @Test func `too few results fail the whole batch`() async throws {
         let ids = try await post(1...2)
         bench.worker.register("a", Int.self, batch: 3) { _, _ in [1] }

@@ -137,7 +137,7 @@ import WireFormat
 
     @Test func `a filter that no event can meet is refused`() throws {
         var node = try LoneEngine()
-        try node.turn([node.request(1, .watch(board: nil, after: nil, filter: try JobFilter("tag=t")))])
+        try node.turn([node.request(1, .watch(board: nil, after: nil, filter: try JobFilter("key=k")))])
         guard case .failed(let error)? = node.takeReplies().first?.response else {
             throw JobboardError(.unavailable, "no answer")
         }

@@ -20,5 +20,7 @@ extension StoredMessages {
         "topics that begin with $ are reserved", "type", "unread can't be combined with steps, suspend or hold",
         "successor % %", "job % was started for the signal '%', and ended without reading it",
         "a signal has no recipient",
+        "group % paused", "group % resumed", "group_inherited goes with a group", "shared limit %", "superseded",
+        "only single groups can be paused; a pattern can have running 0", "together: groups can share only running and rates",
     ]
 }

@@ -203,8 +203,7 @@ class TestBoard:
             settings = self.client.status().settings
             if given := {key: value for key, value in (vars(settings) if settings else {}).items() if value is not None}:
                 to.configure(**given)
-            # A later policy must not take the order from an earlier one.
-            for policy in sorted(self.client.group_policies(), key=lambda policy: policy.order == "fifo"):
+            for policy in self.client.group_policies():
                 to.set_group(**vars(policy))
 
     def _boards(self) -> list[str]:

@@ -124,7 +124,6 @@ extension Model {
             job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + UInt64(limits.windUpMilliseconds) }
         }
         let hook = Item(job, on: item.board, at: now)
-        hook.isGroupInherited = item.isSuperseded && job.group.map { policy(of: $0, on: item.board).order } == .fifo
         _ = carryOut(Step(action: .insert, item: hook, job: job), poster: item)
         hook.position = posted?.position ?? position
         item.run.hookJob = hook.id

@@ -92,7 +92,10 @@ extension Model {
     private func requireOrders(with new: GroupPolicy, for pattern: String, on board: Board) throws {
         let wasFIFO = policy(of: pattern, on: board).order == .fifo
         let inner = board.policies.filter { pattern.last == "*" && $0.key != pattern && $0.key.hasPrefix(pattern.dropLast()) }
-        let hides = !wasFIFO && new.order == .fifo && inner.values.contains { $0.order == nil }
+        let closest = inner.filter { own, _ in
+            !inner.keys.contains { $0 != own && $0.last == "*" && own.hasPrefix($0.dropLast()) }
+        }
+        let hides = !wasFIFO && new.order == .fifo && closest.values.contains { $0.order == nil }
         try require(!hides && !(wasFIFO && new.order == nil), else: .invalidArgument, by: .unstatedOrder)
     }
 
@@ -127,7 +130,8 @@ extension Model {
         return ready.filter { $0 === oldest || $0.isGroupInherited }
     }
 
-    /// The only job of a fifo group that can be claimed, besides inherited ones; nil for other groups. Children go before their callers.
+    /// The only job of a fifo group that can be claimed, besides inherited ones; nil for other groups. Children go before
+    /// their callers.
     func head(of group: Group) -> Item? {
         guard policy(of: group).order == .fifo else { return nil }
         let waiting = group.items.filter { $0.state == .unclaimed && !$0.isGroupInherited }

@@ -26,6 +26,8 @@ extension Model {
         for job in jobs {
             if let earlier = steps.first(where: { $0.job.id == job.id }) {
                 try require(earlier.job == job, else: .duplicate)
+                let taker = steps.last { $0.action == .insert && $0.job.key == job.key }
+                try require(earlier.item.goneAs == nil || taker?.job.onConflict != .supersede, else: .duplicate)
                 steps.append(Step(action: .nothing, item: earlier.item, job: job))
             } else if let old = board.item(job.id) {
                 try require(old !== consumed && haveSameContent(old.new, job), else: .duplicate)
@@ -182,7 +184,9 @@ extension Model {
         }
         let added = steps.filter { $0.action == .insert }.map(\.item)
         guard !added.isEmpty else { return }
-        var jobs = board.items.filter { $0.isOnBoard && $0 !== consumed }
+        let keys = added.filter { $0.new.onConflict == .supersede }.compactMap(\.new.key)
+        let leavers = keys.map { holder(of: $0, on: board) } + [consumed]
+        var jobs = board.items.filter { job in job.isOnBoard && !leavers.contains { $0 === job } }
         let quota = { (rule: Rule) in consumed == nil ? rule : .quotaOfFollowUps }
         for (index, step) in steps.enumerated() where step.action == .insert {
             let item = step.item

@@ -123,6 +123,9 @@ extension Model {
     }
 
     func inherit(_ item: Item, from ancestor: Item, isChild: Bool) {
+        if item.run.depth == 0, ancestor.state != .complete, ancestry(of: ancestor).contains(where: \.isSuperseded) {
+            item.isGroupInherited = item.group.map { policy(of: $0, on: item.board).order } == .fifo
+        }
         guard ancestor.passesOn, item.new.inherits else { return }
         item.tags = ancestor.tags.filter { !item.tags.contains($0) }.prefix(limits.tags - item.tags.count) + item.tags
         guard isChild else { return }
@@ -134,6 +137,11 @@ extension Model {
     }
 
     // MARK: Versions
+
+    private func ancestry(of item: Item) -> [Item] {
+        let above = item.run.caller ?? item.board.items.first { unfinishedHook(of: $0) === item }
+        return [item] + (above.flatMap { $0.goneAs == nil ? ancestry(of: $0) : nil } ?? [])
+    }
 
     /// To be called before a job is added.
     func supersedeVersions(before item: Item) {
@@ -158,7 +166,7 @@ extension Model {
             }
             trashUnderOwner(old, because: "superseded")
         }
-        item.olderVersions.removeAll { isSpared($0) || !isAtWork($0) }
+        item.olderVersions.removeAll { old in ancestry(of: item).contains { $0 === old } || !isAtWork(old) }
     }
 
     private func isAtWork(_ item: Item) -> Bool {

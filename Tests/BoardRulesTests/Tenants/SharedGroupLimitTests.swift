@@ -83,6 +83,12 @@ import Testing
         #expect(board.flow(outer) == .done)
     }
 
+    @Test mutating func `a policy under one that states its order needs none`() {
+        board.setPolicy("e:free:*", GroupPolicy(order: .ready))
+        board.setPolicy("e:free:7", GroupPolicy(running: 1))
+        board.setPolicy("e:*", GroupPolicy(order: .fifo))
+    }
+
     @Test mutating func `a pause stops one group, keeps its limits, and ends by itself`() throws {
         board.setPolicy("c:*", GroupPolicy(running: 1))
         board.flow(.pauseGroup("c:1", reason: "down", until: nil, milliseconds: 5000))

@@ -60,4 +60,53 @@ import Testing
         #expect(board.resume() == [hook.low])
         #expect(board.consume(hook).error == nil && board.resume() == [3])
     }
+
+    private static func version(_ number: UInt64, _ conflict: KeyConflict = .supersede, group: String? = nil) -> NewJob {
+        newJob(number) {
+            $0.key = "k"
+            $0.onConflict = conflict
+            $0.group = group
+        }
+    }
+
+    @Test mutating func `a full group or board has room for the version that supersedes`() {
+        var settings = BoardSettings()
+        settings.maxJobs = 1
+        _ = board.run(.configure(board: "default", settings, resets: false))
+        board.setPolicy("g", GroupPolicy(maxJobs: 1))
+        board.post(Self.version(1, group: "g"))
+        board.post(Self.version(2, group: "g"))
+        #expect(board.resume() == [2])
+    }
+
+    @Test mutating func `a post can't both supersede a forgotten job and be answered with it`() {
+        post(1, .same) { $0.keyMilliseconds = 3_600_000 }
+        board.cancel(jobID(1))
+        board.purge(1)
+        let jobs = [Self.version(2, .same), Self.version(3), Self.version(2, .same)]
+        #expect(board.runAndCheck(.post(board: "default", jobs: jobs)).code == .duplicate)
+    }
+
+    @Test mutating func `in a fifo group, the compensation of an old version's child goes before the new version`() throws {
+        board.setPolicy("g", GroupPolicy(order: .fifo))
+        board.post(Self.version(1, group: "g"))
+        board.suspend(1, for: .call(2) { $0.onTrash = newJob(0, "undo") { $0.group = "g" } })
+        board.post(Self.version(3, group: "g"))
+        _ = board.settle()
+        let hook = try #require(board[2]?.onTrashJob)
+        #expect(board.resume() == [hook.low] && board.consume(hook).error == nil)
+        board.wait(1000)
+        #expect(board.resume() == [3])
+    }
+
+    @Test mutating func `a compensation can call a newer version of its job`() throws {
+        post(1, .same) { $0.onTrash = newJob(0, "undo") }
+        board.cancel(jobID(1))
+        let hook = try #require(board[1]?.onTrashJob)
+        #expect(board.resume() == [hook.low])
+        let call = NewStep("again", .child(Self.version(2)))
+        let request = StepRequest(ClaimCredential(job: hook, who: "w1"), steps: [call], wait: StepWait(["again"], needsAll: true))
+        #expect(board.runAndCheck(.workflow(.record(request))).error == nil)
+        #expect(board.resume() == [2] && board[1]?.isSuperseded == true)
+    }
 }

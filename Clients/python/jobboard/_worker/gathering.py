@@ -15,7 +15,7 @@ from jobboard.models import Job
 #: Each failure or lost claim divides the size of a job's batches by this, so that a bad job soon runs alone.
 _SHRINK = 8
 #: Seconds for which a batch that is due waits for a claim that should fill it.
-_PATIENCE = 0.25
+_LEAST_WAIT = 0.25
 #: `max_run` counts from the claim. After these parts of it, a job's batch is due, and the job goes back to the board.
 _DUE, _LATE = 0.1, 0.2
 
@@ -57,7 +57,7 @@ class _Gathering:
     def due(self) -> float:
         if len(self.works) >= self.size:
             return self.began
-        return min(self.began + max(self.wait, _PATIENCE if self.may_grow else 0), self.latest)
+        return min(self.began + max(self.wait, _LEAST_WAIT if self.may_grow else 0), self.latest)
 
 
 class Gatherer:

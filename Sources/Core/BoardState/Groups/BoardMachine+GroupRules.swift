@@ -31,7 +31,9 @@ extension BoardMachine {
         }
         guard new.policy.order == .fifo, before?.policy.order != .fifo, GroupRule.prefix(of: new.pattern) != nil else { return }
         for inner in rules.all where inner.policy.order == nil && new.covers(inner.pattern) {
-            guard !inner.pattern.hasSameBytes(as: new.pattern) else { continue }
+            // Without its policy, it would follow a closer one.
+            let isShielded = rules.rule(around: inner.pattern).map { $0.value.pattern.utf8.count > new.pattern.utf8.count }
+            guard isShielded != true, !inner.pattern.hasSameBytes(as: new.pattern) else { continue }
             throw StoredRefusal(.dropsOrder, [inner.pattern, new.pattern]).error
         }
     }

@@ -69,7 +69,7 @@ extension BoardMachine {
 
     mutating func endSharedWait(_ timer: Timer, on board: BoardIndex) {
         guard let number = groups.shared[board]?.numbers.first(where: { self.timer(ofSharedLimit: $0, on: board) == timer })
-        else { fatalError("the timer of a shared limit is left that was deleted") }
+        else { preconditionFailure("a deleted shared limit has left its timer") }
         changeSharedLimit(number, on: board) { _ in }
     }
 

@@ -39,11 +39,13 @@ struct GroupRules: Sendable {
 
     /// The rule that a group follows: the one with its name, or else that with the longest prefix. For a pattern, it is the one
     /// that all its groups follow, unless they have a closer one.
-    func rule(for name: String) -> Group.Rule? {
-        if let rule = find(name) { return rule }
+    func rule(for name: String) -> Group.Rule? { find(name) ?? rule(around: name) }
+
+    /// The same, as if there were no rule with exactly this name or pattern.
+    func rule(around name: String) -> Group.Rule? {
         for length in (0..<min(name.utf8.count + 1, prefixes.count)).reversed() where prefixes[length] > 0 {
             let pattern = String(validating: Array(name.utf8.prefix(length)) + [UInt8(ascii: "*")], as: UTF8.self)
-            if let rule = pattern.flatMap(find) { return rule }
+            if let pattern, !pattern.hasSameBytes(as: name), let rule = find(pattern) { return rule }
         }
         return nil
     }

@@ -152,7 +152,7 @@ extension InvariantChecker {
     private func checkFormerHolders() throws(BrokenInvariant) {
         var expected: [BoardKey: Set<Slot>] = [:]
         for slot in slots.indices where slots[slot].rare != nil && machine.mayRunWithoutKey(slot, in: slots[slot].state) {
-            expected[BoardKey(board: slots[slot].board, key: slots[slot].key ?? ""), default: []].insert(slot)
+            if let key = machine.versionKey(of: slot) { expected[key, default: []].insert(slot) }
         }
         let isRight = expected.allSatisfy { Self.slots(of: machine.formerHolders[$0.key]) == $0.value }
         try require(isRight && expected.count == machine.formerHolders.count, "the former holders of keys differ from a recount")

@@ -84,6 +84,12 @@ extension BoardMachine {
         var added: [GroupKey: Int] = [:]
         var newGroups = 0
         let holders = keyHolders(steps, jobs, on: name)
+        var leavers = board.map { keyHolders(supersededBy: jobs, steps, on: $0) } ?? []
+        if let leaving, !leavers.contains(leaving) { leavers.append(leaving) }
+        var leaversByGroup: [GroupIndex: Int] = [:]
+        for slot in leavers where !slots[slot].isGroupInherited {
+            if let group = group(of: slot) { leaversByGroup[group, default: 0] += 1 }
+        }
         for (index, job) in jobs.enumerated() where steps[index].isNew {
             for id in job.after where !earlier.contains(id) && board.flatMap({ slots.find(id, on: $0) }) == nil {
                 if holders[id].map({ $0.index < index }) == true || finishedParent(id, of: job) != nil { continue }
@@ -98,8 +104,7 @@ extension BoardMachine {
             if found == nil, added[key] == nil { newGroups += 1 }
             added[key, default: 0] += job.isGroupInherited ? 0 : 1
             guard !job.isGroupInherited, let board, let most = rule(for: group, on: board)?.value.policy.maxJobs else { continue }
-            let leaves = leaving.map { self.group(of: $0) == found && !slots[$0].isGroupInherited } ?? false
-            let stays = found.map { groups[$0].jobCount - (leaves ? 1 : 0) } ?? 0
+            let stays = found.map { groups[$0].jobCount - leaversByGroup[$0, default: 0] } ?? 0
             let room = bound(most) { found != nil && slots[$0].state != .complete && self.group(of: $0) == found }
             guard stays + added[key, default: 0] <= room else {
                 throw JobboardError(.quotaExceeded, "group \(group) on board \(name) would exceed its max_jobs of \(most)")
@@ -109,7 +114,7 @@ extension BoardMachine {
         if !earlier.isEmpty, leaving == nil, caller == nil, let board { try checkPins(of: board) }
         guard !earlier.isEmpty, let board, let most = boards[board].policy?.settings.maxJobs else { return }
         let counts = boards[board].counts
-        let count = counts.unclaimed + counts.claimed - (leaving == nil ? 0 : 1) + earlier.count
+        let count = counts.unclaimed + counts.claimed - leavers.count + earlier.count
         guard count <= bound(most, isWithin: { slots[$0].board == board }) else {
             throw JobboardError(.quotaExceeded, "board \(name) would exceed its max_jobs of \(most)")
         }

@@ -91,6 +91,9 @@ extension BoardMachine {
         _ step: PostStep, _ job: NewJob, on board: String, _ earlier: [Job], _ events: inout [JobEvent]
     ) -> Job {
         switch step {
+        // An earlier job of the same post has taken it to the trash, as a dependency that has failed or been superseded.
+        case .replace(let slot) where slots[slot].state != .unclaimed, .delay(let slot) where slots[slot].state != .unclaimed:
+            return self.job(in: slot)
         case .replace(let slot):
             replace(slot, with: job, into: &events)
             return self.job(in: slot)
@@ -99,8 +102,6 @@ extension BoardMachine {
             return self.job(in: slot)
         case .amend(_, let id):
             guard let slot = try? find(id, on: board) else { fatalError("job \(id) of the same post is missing") }
-            // A dependency that has failed for good takes a new job to the trash at once.
-            guard slots[slot].state == .unclaimed else { return self.job(in: slot) }
             return carryOut(job.onConflict == .replace ? .replace(slot) : .delay(slot), job, on: board, earlier, &events)
         default: return answer(step, job, on: board, earlier)
         }
@@ -130,6 +131,12 @@ extension BoardMachine {
             let id = jobs[index].id
             if let earlier = seenIDs?.slot(.nowhere, id, where: { jobs[$0.offset].id == id })?.offset {
                 guard jobs[earlier] == jobs[index] else { throw Self.otherContent(jobs[index], index, of: jobs.count) }
+                // A job in between has freed the key by which this one was known.
+                if case .gone = steps[earlier], let later = jobs[index].key.flatMap({ seenKeys[HashedText($0)] }),
+                    jobs[later].onConflict == .supersede
+                {
+                    throw Self.sameKey(index, as: later, of: jobs.count)
+                }
                 steps.append(steps[earlier].hasEffect ? .same(earlier) : steps[earlier])
                 continue
             }
@@ -146,8 +153,7 @@ extension BoardMachine {
             let key = step.isNew ? job.key.map { HashedText($0) } : nil
             if let key, let earlier = seenKeys[key] {
                 guard job.onConflict == .same || format.has(.repeatedKeysInPost) && job.onConflict != .refuse else {
-                    throw JobboardError(
-                        .duplicate, "\(Self.which(index, of: jobs.count))its key is that of job \(earlier + 1) of the same post")
+                    throw Self.sameKey(index, as: earlier, of: jobs.count)
                 }
                 guard mayMerge(job, intoJobNamed: jobs[earlier].name) else {
                     let values = [Self.which(index, of: jobs.count), "\(earlier + 1) of the same post", jobs[earlier].name]
@@ -244,6 +250,10 @@ extension BoardMachine {
 
     /// Which job of a post an error is about.
     static func which(_ index: Int, of count: Int) -> String { count == 1 ? "" : "job \(index + 1) of \(count): " }
+
+    private static func sameKey(_ index: Int, as earlier: Int, of count: Int) -> JobboardError {
+        JobboardError(.duplicate, "\(which(index, of: count))its key is that of job \(earlier + 1) of the same post")
+    }
 
     private static func otherContent(_ job: NewJob, _ index: Int, of count: Int) -> JobboardError {
         JobboardError(.duplicate, "\(which(index, of: count))uuid \(job.id) was posted before with other content")

@@ -15,24 +15,52 @@ extension BoardMachine {
     /// Follows a job's change of state. `old` is nil for a new job, `new` for one that is purged.
     mutating func moveVersion(_ slot: Slot, from old: JobState?, to new: JobState?) {
         let isListed = mayRunWithoutKey(slot, in: new)
-        guard isListed != mayRunWithoutKey(slot, in: old), let text = slots[slot].key else { return }
-        let key = BoardKey(board: slots[slot].board, key: text)
+        guard isListed != mayRunWithoutKey(slot, in: old), let key = versionKey(of: slot) else { return }
         let entry = NamedEntry(position: slots[slot].position, slot: slot, priority: .normal)
         if isListed { formerHolders[key].insert(entry) } else { formerHolders[key].remove(entry) }
     }
 
-    /// The jobs with a key that may still run, the oldest first.
-    private func jobs(withKey key: String, on board: BoardIndex) -> [Slot] {
+    func versionKey(of slot: Slot) -> BoardKey? {
+        slots[slot].key.map { Self.versionKey($0, name: slots.name(of: slot), on: slots[slot].board) }
+    }
+
+    /// No name has a zero byte.
+    private static func versionKey(_ key: String, name: String, on board: BoardIndex) -> BoardKey {
+        BoardKey(board: board, key: name + String(Unicode.Scalar(UInt8.zero)) + key)
+    }
+
+    /// The jobs with a key and name that may still run, the oldest first.
+    private func versions(withKey key: String, name: String, on board: BoardIndex) -> [Slot] {
         var found: [Slot] = []
-        formerHolders[BoardKey(board: board, key: key)]?.forEach { found.append($0.slot) }
-        if let holder = keys[board, key], !found.contains(holder) { found.append(holder) }
+        formerHolders[Self.versionKey(key, name: name, on: board)]?.forEach { found.append($0.slot) }
+        if let holder = keys[board, key], slots.name(of: holder) == name, !found.contains(holder) { found.append(holder) }
         return found
     }
 
     // MARK: Superseding
 
+    /// The jobs that leave the board for those of a post, and so make room for them.
+    func keyHolders(supersededBy jobs: [NewJob], _ steps: [PostStep], on board: BoardIndex) -> [Slot] {
+        var found: Set<Slot> = []
+        for index in jobs.indices where steps[index].isNew && jobs[index].onConflict == .supersede {
+            guard let key = jobs[index].key, case .job(let old)? = holder(of: key, on: board) else { continue }
+            if slots[old].isOnBoard { found.insert(old) }
+        }
+        return Array(found)
+    }
+
+    /// The job, and those whose work it is part of: its caller or the job that it compensates, and so on.
+    func ancestry(of slot: Slot) -> [Slot] {
+        Array(sequence(first: slot) { caller(of: $0) ?? job(compensatedBy: $0) }.prefix(Int(JobCaller.longestLead)))
+    }
+
+    private func job(compensatedBy hook: Slot) -> Slot? {
+        let poster = slots[hook].extras?.values.parents?.poster.flatMap { slots.find($0.id, on: slots[hook].board) }
+        return poster.flatMap { unfinishedHookJob(of: $0) == hook ? $0 : nil }
+    }
+
     /// To be called before a new version is added. Returns what it has to wait for. `caller`: the job whose child it is. That and
-    /// its own callers are left alone, since they wait for the child.
+    /// its own callers are left alone, since they wait for the child. Nor does it wait for a job that they compensate.
     mutating func supersedeVersions(
         before new: NewJob, on board: BoardIndex, caller: Slot?, into events: inout [JobEvent]
     ) -> JobExtras.OlderVersions? {
@@ -40,11 +68,11 @@ extension BoardMachine {
         if new.onConflict == .supersede, let timed = timedKeys.find(key, on: board) { release(timed) }
         let spared = caller.map(lineage(of:)) ?? []
         var older: [Slot] = []
-        for slot in jobs(withKey: key, on: board) where slots.name(of: slot) == new.name && !spared.contains(slot) {
+        for slot in versions(withKey: key, name: new.name, on: board) where !spared.contains(slot) {
             older += olderVersions(of: slot) + [slot]
             supersede(slot, atOnce: new.onConflict == .supersede, into: &events)
         }
-        var seen = Set(spared)
+        var seen = Set(caller.map(ancestry(of:)) ?? [])
         let awaited = older.filter { seen.insert($0).inserted && isAtWork($0) }.suffix(limits.dependencies)
         return awaited.isEmpty ? nil : .init(awaited.map { .init(id: slots[$0].id, position: slots[$0].position) })
     }

@@ -8,7 +8,7 @@ extension CommandValidator {
         case .deleteGroup(let pattern), .deleteSharedLimit(let pattern): try check(pattern: pattern)
         case .pauseGroup(let group, let reason, let until, let milliseconds):
             try check(nameOfGroup: group)
-            try check(PauseRequest(board: "default", flow: .claims, reason: reason, until: until, milliseconds: milliseconds))
+            try checkPause(reason: reason, until: until, milliseconds: milliseconds)
         case .resumeGroup(let group): try check(nameOfGroup: group)
         case .setSchedule(let schedule): try check(schedule)
         case .deleteSchedule(let name), .pauseSchedule(let name, _), .runSchedule(let name): try check(schedule: name)

@@ -139,13 +139,17 @@ package struct CommandValidator: Sendable {
         try check(board: want.board)
         try check(want.flow)
         if let name = want.name { try check(name, "a job's name") }
-        guard (want.reason?.utf8.count ?? 0) <= limits.reasonBytes else {
+        try checkPause(reason: want.reason, until: want.until, milliseconds: want.milliseconds)
+    }
+
+    func checkPause(reason: String?, until: JobTimestamp?, milliseconds: UInt64?) throws(JobboardError) {
+        guard (reason?.utf8.count ?? 0) <= limits.reasonBytes else {
             throw JobboardError(.tooLarge, "the reason of a pause has at most \(limits.reasonBytes) bytes")
         }
-        try check(want.until, "until")
-        try check(delay: want.milliseconds, "the length of a pause")
-        if want.milliseconds == 0 { throw JobboardError(.invalidArgument, "a pause can't last 0 ms") }
-        guard want.until == nil || want.milliseconds == nil else {
+        try check(until, "until")
+        try check(delay: milliseconds, "the length of a pause")
+        if milliseconds == 0 { throw JobboardError(.invalidArgument, "a pause can't last 0 ms") }
+        guard until == nil || milliseconds == nil else {
             throw JobboardError(.invalidArgument, "a pause has an end or a length, not both")
         }
     }

@@ -145,7 +145,7 @@ extension BoardMachine {
                     insert(job, on: target, descendingFrom: caller, as: calledBy, rank: rank, holders: holders, events: &events))
             }
             if steps[index].hasEffect, let target = boards.indexes[board] {
-                _ = carryOut(steps[index], heir(job, of: caller, isChild: true, on: target), on: board, [], &events)
+                _ = carryOut(steps[index], inheriting(job, from: caller, isChild: true, on: target), on: board, [], &events)
             }
             guard let slot = try? find(ids[index], on: board) else { fatalError("child \(ids[index]) is missing") }
             return .job(slot)

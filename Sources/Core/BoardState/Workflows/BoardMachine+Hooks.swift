@@ -31,10 +31,6 @@ extension BoardMachine {
             job.delayMilliseconds = nil
             job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + UInt64(limits.windUpMilliseconds) }
         }
-        // In a `fifo` group it could be behind the newer version, which waits for it.
-        if slots[slot].has(.isSuperseded), let group = job.group, rule(for: group, on: board)?.value.policy.order == .fifo {
-            job.isGroupInherited = true
-        }
         let posted = insert(job, on: board, descendingFrom: slot, events: &events)
         promote(posted, to: JobRecord.awaitedRank)
     }

@@ -6,12 +6,20 @@ extension BoardMachine {
         _ new: NewJob, on board: BoardIndex, descendingFrom ancestor: Slot, as call: JobCaller? = nil, rank: UInt8 = 0,
         holders: KeyHolders = [:], events: inout [JobEvent]
     ) -> Slot {
-        insert(
-            heir(new, of: ancestor, isChild: call != nil, on: board), on: board, poster: call == nil ? ancestor : nil,
-            caller: call, rank: rank, holders: holders, content: new.content(on: boards[board].name), events: &events)
+        var job = inheriting(new, from: ancestor, isChild: call != nil, on: board)
+        // In a `fifo` group, the rest of a superseded job's work would be behind the newer version, which waits for it.
+        if let group = new.group, call?.lead ?? 0 == 0, slots[ancestor].state != .complete,
+            rule(for: group, on: board)?.value.policy.order == .fifo,
+            ancestry(of: ancestor).contains(where: { slots[$0].has(.isSuperseded) })
+        {
+            job.isGroupInherited = true
+        }
+        return insert(
+            job, on: board, poster: call == nil ? ancestor : nil, caller: call, rank: rank, holders: holders,
+            content: new.content(on: boards[board].name), events: &events)
     }
 
-    func heir(_ new: NewJob, of ancestor: Slot, isChild: Bool, on board: BoardIndex) -> NewJob {
+    func inheriting(_ new: NewJob, from ancestor: Slot, isChild: Bool, on board: BoardIndex) -> NewJob {
         guard format.has(.inheritance), slots[ancestor].position > lastPositionWithoutHeirs, new.inherits else { return new }
         var job = new
         if let tags = slots[ancestor].rare?.values.tags, !tags.isEmpty {

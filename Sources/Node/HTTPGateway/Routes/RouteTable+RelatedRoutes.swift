@@ -18,7 +18,7 @@ extension RouteTable {
         },
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}/dependants", operation: "listDependants", access: .node,
-            summary: "Lists the jobs in memory that were posted after a job or its batch, or as its follow-ups.",
+            summary: "Lists the jobs in memory that were posted after a job or its group, or as its follow-ups.",
             query: pageOfNames, answers: [.json("A page.", Answers.dependantsPage)], refusals: relating
         ) { request, services in
             let page = try await services.client.leading.dependantsPage(

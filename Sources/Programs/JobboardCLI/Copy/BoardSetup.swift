@@ -18,13 +18,8 @@ struct BoardSetup {
         pauses = status.pauses
         let flow = client.flowControl(board: board)
         rules = Self.withStatedOrders(try await flow.policies())
+        pausedGroups = try await flow.pausedGroups()
         var cursor: String? = ""
-        while let from = cursor {
-            let page = try await flow.groups(cursor: from)
-            pausedGroups += page.groups.filter { $0.limitedBy == .groupPaused }
-            cursor = page.cursor
-        }
-        cursor = ""
         while let from = cursor {
             let page = try await flow.schedules(cursor: from)
             schedules += page.schedules
@@ -75,5 +70,18 @@ struct BoardSetup {
             try await client.pause(
                 pause.flow.intersection(wanted), name: pause.name, reason: pause.reason, until: pause.until, board: board)
         }
+    }
+}
+
+extension FlowControl {
+    func pausedGroups() async throws -> [GroupStatus] {
+        var paused: [GroupStatus] = []
+        var cursor: String? = ""
+        while let from = cursor {
+            let page = try await groups(cursor: from)
+            paused += page.groups.filter { $0.limitedBy == .groupPaused }
+            cursor = page.cursor
+        }
+        return paused
     }
 }

@@ -76,7 +76,7 @@ extension CopyPlan {
         var parts: Set<JobID> = []
         var hasLive = false
         var hasTrashed = false
-        /// A dependant has seen the group empty, so its next job begins a new batch.
+        /// A dependant has seen the group empty, so its next job begins a new fan-in.
         var isClosed = false
 
         mutating func add(_ id: JobID, _ state: JobState) {

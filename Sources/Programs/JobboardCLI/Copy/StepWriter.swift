@@ -37,10 +37,14 @@ struct StepWriter {
         }
         let status = try await client.boardStatusOrEmpty(board)
         if status.pauses.contains(where: { $0.flow.contains(.claims) }) { throw refusal("resume the claims") }
-        let rules = try await client.flowControl(board: board).policies()
+        let flow = client.flowControl(board: board)
+        let rules = try await flow.policies()
         let groups = Set(jobs.compactMap(\.group))
         if rules.contains(where: { $0.pattern == "*" && $0.policy.together || groups.contains(where: $0.covers) }) {
             throw refusal("delete the group policies")
+        }
+        for paused in try await flow.pausedGroups() where groups.contains(paused.name) {
+            throw refusal("resume group \(paused.name)")
         }
         if try await client.explainClaim(worker: Self.worker, board: board).waitingClaims > 0 {
             throw refusal("stop the workers")

@@ -47,8 +47,8 @@ enum WaitHints {
 
     private static func isLasting(_ reason: WaitReason) -> Bool {
         switch reason.kind {
-        case .paused: reason.until == nil
-        case .groupLimit: reason.jobs == 0
+        case .paused, .groupPaused: reason.until == nil
+        case .groupLimit, .sharedLimit: reason.jobs == 0
         case .after: reason.text != nil && reason.jobs == 0
         case .cycle, .detailsLost: true
         default: false

@@ -22,6 +22,8 @@ struct Gathering {
     private var queues: [BatchQueue] = []
     private var alarm: (time: Duration, task: Task<JobLoop.Step, any Error>)?
     private var lastClaim: Task<JobLoop.Step, any Error>?
+    /// The smallest bound among the jobs of the latest claim that have lost claims before.
+    private var suspectsBound: Int?
     /// The jobs that are gathered, running or being reported.
     private(set) var held = 0 {
         didSet { if (held > 0) != (oldValue > 0) { loop.configuration.isBusy(held > 0) } }
@@ -35,7 +37,7 @@ struct Gathering {
     /// How many jobs to claim if a slot is free. With several sources, it isn't known which batch they will be for.
     var wanted: Int {
         let gathered: Int = loop.hasOneKindOfJob ? queues.reduce(0) { $0 + $1.members.count } : 0
-        return min(batching.size - gathered, loop.maxClaims - held)
+        return min(batching.size - gathered, loop.maxClaims - held, suspectsBound ?? .max)
     }
 
     /// Starts a claim, which ends early if a batch takes the last slot meanwhile.
@@ -45,6 +47,10 @@ struct Gathering {
 
     mutating func gather(_ jobs: [Job], _ session: WorkerSession, in group: inout Group) {
         held += jobs.count
+        suspectsBound = jobs.filter { $0.lostClaims > 0 }.map(batching.bound).min()
+        // A job can come back before the loss of its earlier claim is noticed.
+        let boards = Dictionary(jobs.map { ($0.id, $0.board) }) { first, _ in first }
+        release(in: &group) { boards[$0.job.id] == $0.job.board }
         let now = loop.clock.now
         for job in jobs {
             let context = JobboardWorker.Context(job, loop: loop)
@@ -89,11 +95,18 @@ struct Gathering {
     mutating func advance(freeSlots: Int, isOpen: Bool, in group: inout Group) -> Int {
         if !isOpen { release(in: &group) { _ in true } }
         let now = loop.clock.now
-        var started = 0
-        while started < freeSlots, let batch = takeBatch(dueAt: now) {
-            started += 1
-            group.addTask { [loop, batching] in .batch(.ran(batch.count, await loop.run(batch, with: batching))) }
+        var batches: [[BatchQueue.Member]] = []
+        while batches.count < freeSlots, let batch = takeBatch(dueAt: now) { batches.append(batch) }
+        // One that has lost claims may end this process again. The others must be back on the board by then, or they would share
+        // all its lost claims.
+        let returns = suspectsBound == nil ? [] : release(in: &group) { $0.job.lostClaims > 0 }
+        for batch in batches {
+            group.addTask { [loop, batching] in
+                for task in returns { _ = await task.result }
+                return .batch(.ran(batch.count, await loop.run(batch, with: batching)))
+            }
         }
+        let started = batches.count
         if queues.contains(where: { $0.deadline.map { $0 <= now } ?? false }) {
             release(in: &group) { $0.deadline.map { $0 <= now } ?? false }
         }
@@ -113,20 +126,22 @@ struct Gathering {
     }
 
     /// Gives these jobs back unstarted, or reports the end of their runs if their claims have ended.
-    private mutating func release(in group: inout Group, where isReleased: (BatchQueue.Member) -> Bool) {
-        for index in queues.indices {
-            for member in queues[index].take(where: isReleased) {
-                group.addTask { [loop] in
-                    if let end = await member.stopWatching() {
-                        await loop.drop(member.job, end)
-                    } else {
-                        await loop.abandon(unstarted: member.job)
-                    }
-                    return .batch(.released)
+    @discardableResult
+    private mutating func release(
+        in group: inout Group, where isReleased: (BatchQueue.Member) -> Bool
+    ) -> [Task<JobLoop.Step, any Error>] {
+        let members = queues.indices.flatMap { queues[$0].take(where: isReleased) }
+        queues.removeAll { $0.members.isEmpty }
+        return members.map { member in
+            Self.add(to: &group) { [loop] in
+                if let end = await member.stopWatching() {
+                    await loop.drop(member.job, end)
+                } else {
+                    await loop.abandon(unstarted: member.job)
                 }
+                return .batch(.released)
             }
         }
-        queues.removeAll { $0.members.isEmpty }
     }
 
     private mutating func setAlarm(to time: Duration?, in group: inout Group) {
