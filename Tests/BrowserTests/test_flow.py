@@ -26,6 +26,7 @@ class FlowTests(ConsoleCase):
         self.paste(command)
         self.assertEqual(self.cluster.get("v1/boards/limits/groups")["policies"], policies)
         self.press(".groups tbody th a")
+        self.press(".more a", "Its jobs")
         self.expect(".job", ["claimed", "ready"])
         self.expect("tbody .state", ["● Claimed", "◑ Limited"])
         self.show_list("limits")

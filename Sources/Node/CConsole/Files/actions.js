@@ -93,7 +93,8 @@ const it = (jobs, one, many) => (jobs.length === 1 ? one : many);
 
 /** After its on_trash job, or a handled failure, a job's steps may no longer hold, so a restore must say what becomes of them. */
 const mayBeUndone = (job) => Boolean(job.on_trash_job || handledFailure(job));
-const isRestorable = (job) => job.state === 'TRASHED' && !mayBeUndone(job);
+const mayReturn = (job) => job.state === 'TRASHED' && !job.superseded;
+const isRestorable = (job) => mayReturn(job) && !mayBeUndone(job);
 /** A list doesn't show whether a job has handled a failure. */
 const isUnsure = (job) => Boolean(job.strict && job.omitted_steps);
 
@@ -108,7 +109,7 @@ const dependants = {
 /** A restore that says what becomes of the steps, in this key of the request. `drops`: how the warnings begin that it makes moot. */
 const restoring = (label, [key, value], fits, effect, drops) => ({
   verb: 'restore-steps', command: 'restore', label, done: 'restored', effect, drops, fields: [dependants],
-  fits: (job) => job.state === 'TRASHED' && fits(job),
+  fits: (job) => mayReturn(job) && fits(job),
   body: (job, form) => ({ [key]: value, with_dependants: form.dependants === 'return' }),
   options: (job, form) => ({ [key.replace('_', '-')]: value, 'with-dependants': form.dependants === 'return' }),
 });
@@ -369,17 +370,20 @@ export function Operations({ board, ended }) {
 
 const flows = { out: 'Claims: no worker gets a job', in: 'Posts: new jobs are refused', both: 'Claims and posts' };
 
+/** What the pauses of boards and groups have in common. */
+export const pauseFields = [{ name: 'for', label: 'For', hint: 'such as 30m, optional', isOptional: true, check: checkTime }, reason];
+export const pauseTerms = (form) => ({ reason: form.reason, for_ms: form.for && milliseconds(form.for) });
+
 export const openPause = (board, changed) => openDialog(`Pause ${board}`, Form, {
   label: 'Pause', children: html`<p>Claimed jobs keep running. Nothing is lost.</p>`,
   fields: [
     { name: 'flow', label: 'What to pause', tag: 'select', initial: 'out', children: options(Object.entries(flows)) },
     { name: 'name', label: 'Only jobs named', isOptional: true, check: checkName },
-    { name: 'for', label: 'For', hint: 'such as 30m, optional', isOptional: true, check: checkTime },
-    reason,
+    ...pauseFields,
   ],
   command: ({ flow, ...form }) => commandLine(['board', 'pause', board], { in: flow !== 'out', out: flow !== 'in', ...form }),
-  send: async ({ flow, name, for: time, reason: why }) => {
-    await post(`${boardPath(board)}/pause`, { in: flow !== 'out', out: flow !== 'in', name, reason: why, for_ms: time && milliseconds(time) });
+  send: async ({ flow, name, ...form }) => {
+    await post(`${boardPath(board)}/pause`, { in: flow !== 'out', out: flow !== 'in', name, ...pauseTerms(form) });
     changed();
   },
 });

@@ -62,7 +62,7 @@ const columns = [
   ['Event', (event) => html`<${Kind} of=${event.event} />`],
   ['Board', (event) => short(event.board), 'wraps'],
   ['Job', (event) => (event.uuid ? html`<${JobName} job=${event} />`
-    : html`<span class="muted">${event.name ? short(`jobs named ${event.name}`) : 'the whole board'}</span>`), 'name'],
+    : html`<span class="muted">${short(event.name ? `jobs named ${event.name}` : event.group ? `group ${event.group}` : 'the whole board')}</span>`), 'name'],
   ['Owner', (event) => short(event.owner), 'wraps'],
   ['Step or failure', (event) => html`<${EventText} event=${event} />`, 'text'],
 ];
@@ -86,7 +86,7 @@ export function Events({ query }) {
   };
   return html`
     <h1>Events</h1>
-    <${FilterBar} boards=${boards} query=${query} change=${change} placeholder="name^=re  owner=w1  failure~timeout … or a uuid">
+    <${FilterBar} boards=${boards} query=${query} change=${change} placeholder="name^=re  group=customer:7  tag=urgent  owner=w1  failure~timeout … or a uuid">
       ${!caller.boards && html`<option value="">All boards</option>`}<//>
     <div class="filter">
       <div class="chips" role="group" aria-label="Kinds of events">${Object.keys(groups).map((name) => html`

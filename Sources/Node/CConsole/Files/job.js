@@ -19,6 +19,7 @@ const jobLinks = (board, uuids, steps = []) => html`${uuids.slice(0, 5).map((uui
 function inWords({ reason, until, failures, text, jobs, waits_for: uuids, board: place, name }, job) {
   const { board } = job;
   const group = groupLink(board, text), others = uuids && html`: ${jobLinks(board, uuids, job.steps)}`;
+  const sharers = text === '*' ? html`<a href=${linkTo(['groups'], { board })}>the whole board</a>` : html`the groups ${group}`;
   const wait = until && html`${clock(until)}, in <${Age} at=${until} ahead />`;
   switch (reason) {
     case 'delayed': return html`It was posted or abandoned with a delay, and can't be claimed before ${wait}.${
@@ -28,6 +29,10 @@ function inWords({ reason, until, failures, text, jobs, waits_for: uuids, board:
     case 'group_limit': return html`Its group ${group} is at its limit, with ${plural(jobs, 'job')} running${others}.`;
     case 'group_rate': return html`Its group ${group} has used up its rate${wait && html` until ${wait}`}.`;
     case 'group_order': return html`Its group ${group} runs in order, and an older job goes first${others}.`;
+    case 'group_paused': return html`Its group ${groupLink(board, name)} is paused${wait && html` until ${wait}`}${text && `: ${text}`}.`;
+    case 'shared_limit': return html`The shared limit of ${sharers} is reached, with ${plural(jobs, 'job')} running.`;
+    case 'shared_rate': return html`The shared rate of ${sharers} is used up${wait && html` until ${wait}`}.`;
+    case 'older_version': return html`It waits until older versions with its key have ended, with their children and on_trash jobs${others}.`;
     case 'after':
       return text ? html`It waits for group ${group}, which has ${jobs ? `${plural(jobs, 'job')} left` : 'jobs in the trash'}${others}.`
         : html`It waits for jobs that are not complete${others}.`;
@@ -87,7 +92,7 @@ function Waiting({ from, job, consumed }) {
   const { reasons, ahead, ahead_is_exact: isExact, last_claim: last } = from.data;
   // Its place in line says nothing while something else holds it back.
   const isHeld = job.suspended || job.shown === 'HELD'
-    || reasons.some(({ reason }) => /^(after$|group_|needs_newer_worker$|details_lost$|memory$|cancelled_run$)/.test(reason));
+    || reasons.some(({ reason }) => /^(after$|group_|shared_|older_version$|needs_newer_worker$|details_lost$|memory$|cancelled_run$)/.test(reason));
   return html`
     ${reasons.filter((one) => !isObstacle(one) && one.reason !== 'held').map((reason) => html`
       <p>${inWords(reason, job)}</p>${reason.reason === 'step_backoff' && html`<${Failure} text=${lastError(reason, job)} />`}`)}
@@ -109,6 +114,7 @@ function summary(job) {
     case 'TRASHED':
       if (job.last_failure === 'dependency failed') return 'A job that it waited for was trashed. To retry both, restore that job with its dependants.';
       if (job.last_failure === 'cancelled') return 'It was cancelled.';
+      if (job.last_failure === 'superseded') return 'It was superseded.';
       if (job.max_failures && countedFailures(job) >= job.max_failures) {
         return `It failed ${plural(countedFailures(job), 'time')}, which is its limit.`;
       }
@@ -165,7 +171,7 @@ const facts = (job) => [
   job.run_until ? ['Time limit', clock(job.run_until)] : job.max_run_ms && ['Time limit', span(job.max_run_ms)],
   job.isDelayed && ['Not before', clock(job.not_before)],
   job.expires_on && ['Expires', clock(job.expires_on)],
-  job.group && ['Group', groupLink(job.board, job.group)],
+  job.group && ['Group', html`${groupLink(job.board, job.group)}${job.group_inherited && html` <span class="muted">(inherited from its caller)</span>`}`],
   job.schedule && ['Schedule', html`<a href=${linkTo(['schedules'], { board: job.board, name: job.schedule })}>${job.schedule}</a>`],
   job.scheduled_for && ['Scheduled for', clock(job.scheduled_for)],
   job.after && ['After', jobLinks(job.board, job.after)],
@@ -219,9 +225,10 @@ export function Job({ board, id }) {
       ${history.data?.events.length > 0 && html`<${Timeline} events=${history.data.events} isWhole=${history.data.complete} mayBeOutdated=${history.data.may_be_outdated} />`}`;
   }
   return html`<${Loaded} from=${answer}>${(plain) => {
-    const paused = explanation.data?.reasons.some(({ reason }) => reason === 'paused');
-    const isLimited = explanation.data?.reasons.some(({ reason }) => ['group_limit', 'group_rate', 'group_order'].includes(reason));
-    const job = withState(stored.data?.position === plain.position ? stored.data : plain, paused ? [{ out: true, name: null }] : [], isLimited);
+    const has = (kinds) => explanation.data?.reasons.some(({ reason }) => kinds.test(reason));
+    const job = withState(stored.data?.position === plain.position ? stored.data : plain, has(/^paused$/) ? [{ out: true, name: null }] : [], has(/^(group|shared)_/));
+    // Its delay is only the time when the node looks again.
+    if (job.state === 'UNCLAIMED' && has(/^older_version$/)) Object.assign(job, { shown: 'WAITING', isDelayed: false });
     // A job that is trashed without a reason keeps its old failure.
     const isPast = isOvercome(job) || (job.state === 'TRASHED' && job.overcome_failures >= job.failures
       && history.data?.events.findLast(({ event }) => event === 'TRASHED')?.failure === null);
@@ -252,12 +259,14 @@ export function Job({ board, id }) {
         ${job.held && html`<${Hold} job=${job} />`}
         ${job.shown === 'SUSPENDED' && html`<${Suspension} ...${job.suspended} />`}
         ${job.state === 'UNCLAIMED' ? html`<${Waiting} from=${explanation} job=${job} consumed=${recent.consumed?.at(-1)} />` : html`<p>${summary(job)}</p>`}
+        ${job.superseded && job.state !== 'COMPLETE' && html`<p>A newer job has taken its key, so it ${
+          job.state === 'TRASHED' ? "can't be restored" : 'will not be retried if it fails'}.</p>`}
         ${job.on_trash_job && html`<p>Its on_trash job was posted: ${jobLinks(board, [job.on_trash_job])}.</p>`}
-        ${job.state === 'TRASHED' && handledFailure(job) && html`
+        ${job.state === 'TRASHED' && !job.superseded && handledFailure(job) && html`
           <p>It went on after step <b>${handledFailure(job).name}</b> failed, and may have made up for that.
             ${' '}Restore it with its steps, afresh, or from a step below.</p>`}
         ${job.lost_signals && html`<p class="late">It never received ${plural(job.lost_signals, 'signal')} in its inbox.</p>`}
-        ${job.last_failure && job.last_failure !== 'cancelled' && !isExplained && (isPast ? html`<${Failure} text=${job.last_failure} isPast />`
+        ${job.last_failure && !['cancelled', 'superseded'].includes(job.last_failure) && !isExplained && (isPast ? html`<${Failure} text=${job.last_failure} isPast />`
           : html`<p class="muted">Last failure:</p><pre class="failure">${job.last_failure}</pre>`)}
       </section>
       ${(job.steps ?? job.called_by ?? job.posted_by ?? job.on_trash_job) && html`<${Family} job=${job} failing=${failing} />`}

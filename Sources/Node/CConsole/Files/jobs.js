@@ -16,7 +16,9 @@ export const pageLength = 100;
 const term = /[^ \t\r\n=^<>~"]*[=^<>~]+"(?:[^"\\]|\\.)*"|[^ \t\r\n]+/gs;
 export const terms = (filter) => filter?.match(term) ?? [];
 export const isState = (one) => /^state=/i.test(one);
-export const stateOf = (filter) => terms(filter).find(isState)?.slice(6).toUpperCase();
+/** Without a state, a condition on the end selects the finished jobs. */
+export const stateOf = (filter) => terms(filter).find(isState)?.slice(6).toUpperCase()
+  ?? (terms(filter).some((one) => /^finished[<>]/i.test(one)) ? 'TRASHED,COMPLETE' : undefined);
 export const withoutState = (filter) => terms(filter).filter((one) => !isState(one) && one !== isSuspended).join(' ');
 
 export const isOfDetails = (one) => /^details[.~]/i.test(one);
@@ -307,7 +309,7 @@ export function Jobs({ query }) {
     <${Pauses} board=${board} pauses=${pauses} changed=${status.reload} />
     <${Operations} board=${isAll ? null : board} ended=${setEnded} />
     <${FilterBar} boards=${boards.data?.boards ?? []} query=${query} change=${change}
-      placeholder="details.order=4711  running>=10m  details~ann  name^=re  failures>=3  failure~timeout  owner=w1 … or a uuid">
+      placeholder="details.order=4711  running>=10m  finished<1h  details~ann  name^=re  failures>=3  failure~timeout  owner=w1 … or a uuid">
       <option value=${allBoards}>${caller.boards ? 'All your boards' : 'All boards'}</option><//>
     <${Tabs} query=${query} boards=${counters}>
       ${stateOf(query.filter) === 'TRASHED' && !isSearch && counters?.some((one) => one.trashed) && html`

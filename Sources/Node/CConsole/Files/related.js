@@ -24,7 +24,7 @@ const maxNodes = 40, pageLength = 200;
 /** A cursor behind all parents: the page has only their number, so it can't fail for one that is forgotten. */
 const pastTheEnd = String(Number.MAX_SAFE_INTEGER);
 
-/** @type {(job: Job) => string[]} The parents that are not parts of a batch. */
+/** @type {(job: Job) => string[]} The parents that are not parts of a fan-in. */
 const listedParents = (job) => job.parents ?? (job.posted_by && !job.parent_group ? [job.posted_by] : []);
 
 class Search {
@@ -72,7 +72,7 @@ class Search {
 
   /** @type {(members: Job[], isWhole: boolean, group: ?string) => ?Box} */
   box(members, isWhole, group) {
-    // A group's name may be used for one batch after another.
+    // A group's name may be used for one fan-in after another.
     const same = [...this.nodes.values()].find((node) => node.members && node.group === group
       && (node.members.some(({ uuid }) => members.some((one) => one.uuid === uuid)) || (group && !(isWhole && node.isWhole))));
     const box = same ?? this.add({ id: `box ${this.nodes.size}`, members, isWhole, group });
@@ -98,8 +98,8 @@ class Search {
     this.edges.set(`${from.id} ${to.id}`, { from: from.id, to: to.id, isFollowUp });
   }
 
-  /** @type {(node: Single | Box, job: Job) => Promise<void>} Adds the batch that a job waits for. */
-  async addBatch(node, job) {
+  /** @type {(node: Single | Box, job: Job) => Promise<void>} Adds the parts that a fan-in waits for. */
+  async addParts(node, job) {
     const listed = listedParents(job).length;
     const total = ((await this.read(job.uuid, '/parents', { cursor: pastTheEnd }))?.total ?? listed) - listed;
     if (!total) return;
@@ -124,7 +124,7 @@ class Search {
     const parents = page ? page.jobs : await this.jobs(listed);
     for (const parent of this.gather(parents, !page || parents.length === listed.length)) this.link(parent, node);
     if (job.posted_by) for (const poster of await this.jobs([job.posted_by])) this.link(this.single(poster), node);
-    if (job.parent_group) await this.addBatch(node, job);
+    if (job.parent_group) await this.addParts(node, job);
     const after = !job.gone && await this.read(job.uuid, '/dependants', { limit: pageLength });
     if (!after) return;
     const found = this.gather(after.jobs, !after.cursor);
@@ -138,7 +138,7 @@ class Search {
     if (!first) return;
     const shared = listedParents(first).filter((uuid) => box.members.every((job) => listedParents(job).includes(uuid)));
     for (const parent of this.gather(await this.jobs(shared), true)) this.link(parent, box);
-    if (first.parent_group && box.members.every((job) => job.parent_group === first.parent_group)) await this.addBatch(box, first);
+    if (first.parent_group && box.members.every((job) => job.parent_group === first.parent_group)) await this.addParts(box, first);
     const after = !first.gone && await this.read(first.uuid, '/dependants', { limit: pageLength });
     if (!after) return;
     const isShared = (job) => (box.group && job.parent_group === box.group)
@@ -148,7 +148,7 @@ class Search {
     for (const next of this.gather(shown, !after.cursor)) this.link(box, next);
   }
 
-  /** @type {(rest: {node: Single, found: (Single | Box)[]}) => Promise<void>} Adds the dependants that were posted after a large batch. */
+  /** @type {(rest: {node: Single, found: (Single | Box)[]}) => Promise<void>} Adds the dependants that were posted after the parts of a large fan-in. */
   async visitRest({ node, found }) {
     const { fanIn, group } = found.findLast((one) => one.fanIn && one.total > one.members.length) ?? {};
     const last = fanIn && await get(address(`${boardPath(this.board)}/jobs?order=newest&limit=1&state=${everyState}`, {
@@ -171,7 +171,7 @@ class Search {
     }
     const group = await readGroup(this.board, box.group, this.signal);
     const ready = readyIn(group);
-    // Once the fan-in no longer waits, the group's other jobs belong to a later batch.
+    // Once the fan-in no longer waits, the group's other jobs belong to a later one.
     const isOver = box.fanIn && (box.fanIn.claims > 0 || (box.fanIn.state === 'UNCLAIMED' && !box.fanIn.after_failed));
     box.counts = { TRASHED: group.trashed, ...(!isOver && { CLAIMED: group.claimed, READY: ready, WAITING: group.unclaimed - ready }) };
     if (box.total) box.counts.COMPLETE = Math.max(0, Object.values(box.counts).reduce((left, some) => left - some, box.total));

@@ -3,10 +3,12 @@ import { address, allBoards, boardPath, get, now } from './data.js';
 
 /**
  * @typedef {object} Job as in `openapi.json`
+ * @typedef {{all: number, own: number}} Room how many more jobs of a group are ready, and how many of those that haven't inherited it
  * @typedef {object} Holds what may hold back the jobs of a board
  * @property {object[]} pauses
  * @property {?object} status the board's counters
- * @property {Map<string, number>} room how many more jobs of each group are ready; only for groups that were read
+ * @property {Map<string, Room>} room only for groups that were read
+ * @property {boolean} isFull whether the board's own shared limit leaves no job ready
  * @property {number} lookups how many more groups may be read one by one
  */
 
@@ -71,16 +73,22 @@ export const isEnvelope = (checkpoint) => checkpoint?.$steps?.constructor === Ob
 /** @type {(job: Job) => any} Without the steps that older workers keep in it. */
 export const ownCheckpoint = ({ checkpoint }) => (isEnvelope(checkpoint) ? checkpoint.$checkpoint : checkpoint);
 
-/** @type {(group: object) => number} How many of a group's jobs workers could claim now, as the board counts them. */
-export function readyIn({ ready, claimed, limited_by: reason, policy }) {
+/** @type {(group: object) => number} How many of a group's ready jobs its limits allow now, whatever its order. */
+function allowedIn({ ready, claimed, limited_by: reason, policy }) {
   if (reason || !policy) return reason ? 0 : ready;
   // The default burst is the claims of 50 ms.
   const bursts = policy.rates.map((rate) => rate.burst ?? Math.max(1, Math.floor((50 * rate.count) / rate.per_ms)));
-  return Math.max(0, Math.min(ready, (policy.running ?? Infinity) - claimed, policy.order === 'fifo' ? 1 : Infinity, ...bursts));
+  return Math.max(0, Math.min(ready, (policy.running ?? Infinity) - claimed, ...bursts));
 }
 
-/** @type {(group: object) => number} Unlimited unless it holds jobs back, since more may have been posted meanwhile. */
-const roomIn = (group) => (readyIn(group) < group.ready ? readyIn(group) : Infinity);
+/** @type {(group: object) => number} How many of a group's jobs workers could claim now. Under fifo, inherited ones may add to that. */
+export const readyIn = (group) => Math.min(allowedIn(group), group.policy?.order === 'fifo' ? 1 : Infinity);
+
+/** @type {(group: object) => Room} Unlimited unless it holds jobs back, since more may have been posted meanwhile. */
+function roomIn(group) {
+  const [all, own] = [allowedIn(group), readyIn(group)].map((number) => (number < group.ready ? number : Infinity));
+  return { all, own };
+}
 
 /** @type {(board: string, name: string, signal: AbortSignal) => Promise<object>} */
 export const readGroup = async (board, name, signal) =>
@@ -90,9 +98,10 @@ export const readGroup = async (board, name, signal) =>
 export async function holdsOf(board, signal) {
   // A board without jobs is not found.
   const status = board === allBoards ? null : await get(`${boardPath(board)}?fresh=false`, signal).catch(() => null);
-  const page = status?.limited > 0 ? await get(`${boardPath(board)}/groups?fresh=false&limit=1000`, signal) : { groups: [] };
+  const page = status?.limited > 0 ? await get(`${boardPath(board)}/groups?fresh=false&limit=1000`, signal) : { groups: [], policies: [] };
   const room = new Map(page.groups.map((group) => [group.group, roomIn(group)]));
-  return { status, pauses: status?.pauses ?? [], room, lookups: page.cursor ? 20 : 0 };
+  const isFull = page.policies.some(({ pattern, together }) => together && pattern === '*') && !readyOf(status);
+  return { status, pauses: status?.pauses ?? [], room, isFull, lookups: page.cursor ? 20 : 0 };
 }
 
 /** @type {(jobs: Job[], holds: Holds, signal: AbortSignal) => Promise<Job[]>} A group's first jobs take its room. */
@@ -104,9 +113,11 @@ export async function withStates(jobs, holds, signal) {
   await Promise.all(names.map(async (name) => holds.room.set(name, roomIn(await readGroup(jobs[0].board, name, signal)))));
   return jobs.map((job) => {
     const shown = withState(job, holds.pauses);
-    if (shown.shown !== 'READY' || !holds.room.has(job.group)) return shown;
-    holds.room.set(job.group, holds.room.get(job.group) - 1);
-    return withState(job, holds.pauses, holds.room.get(job.group) < 0);
+    if (shown.shown !== 'READY') return shown;
+    const { all = Infinity, own = Infinity } = holds.room.get(job.group) ?? {};
+    if (holds.isFull || all < 1 || (own < 1 && !job.group_inherited)) return withState(job, holds.pauses, true);
+    if (holds.room.has(job.group)) holds.room.set(job.group, { all: all - 1, own: job.group_inherited ? own : own - 1 });
+    return shown;
   });
 }
 

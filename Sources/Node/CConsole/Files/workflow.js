@@ -56,7 +56,7 @@ function BoxContent({ board, box, own }) {
   const list = (state) => boardLink(board, `state=${state} group=${JSON.stringify(group)}`);
   // No filter selects just the jobs of a box without a group.
   const trashed = group ? [] : members.filter(({ state }) => state === 'TRASHED').slice(0, 4);
-  const hasOwn = members.some(({ uuid }) => uuid === own?.uuid) || (group && !box.isWhole && own?.group === group);
+  const hasOwn = members.some(({ uuid }) => uuid === own?.uuid) || (group && !box.isWhole && own?.group === group && !own.group_inherited);
   const label = (state) => `${count(counts[state])} ${state.toLowerCase()}`;
   return html`
     <${group ? 'a' : 'b'} class="job" href=${group ? list(everyState) : undefined} title=${escaped(title)}>${title}<//>
