@@ -1,21 +1,24 @@
-"""What the parts of Benchmarks/conversations share: three nodes with their clients, the rounds, and the tables."""
+"""What the parts of Benchmarks/conversations and tenants share: the options, three nodes, the rounds, and the tables."""
 
 from __future__ import annotations
 
+import argparse
+import itertools
 import json
+import math
 import os
 import signal
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 import jobboard
 import servers
 from Comparison import processes
 from FaultInjection.analysis import percentile
-from nodes import TIMEOUT, Failure
+from nodes import TIMEOUT, Failure, wait_for
 
 _T = TypeVar("_T")
 PYTHON_WORKER = [sys.executable, "-m", "jobboard", "conversation_tasks"]
@@ -23,10 +26,13 @@ PYTHON_WORKER = [sys.executable, "-m", "jobboard", "conversation_tasks"]
 
 @dataclass(frozen=True)
 class Settings:
-    #: The command of the Go load.
-    load: list[str]
     rounds: int
     scale: float
+    #: The command of the Go load, for the parts that have one.
+    load: list[str] = field(default_factory=list)
+
+    def __str__(self) -> str:
+        return f"--rounds {self.rounds} --scale {self.scale:g}"
 
     def scaled(self, count: int, least: int = 1) -> int:
         return max(round(count * self.scale), least)
@@ -36,6 +42,28 @@ class Settings:
         for number in range(self.rounds):
             print(f"==> round {number + 1} of {self.rounds}", file=sys.stderr)
             yield from cases[:: -1 if number % 2 else 1]
+
+
+Part = Callable[[Settings], None]
+
+
+def chosen_part(command: str, description: str, parts: Mapping[str, tuple[Part, int]], scaled: str) -> tuple[Part, Settings]:
+    """Reads the command line. Each part comes with its default number of rounds; `scaled` is what --scale multiplies."""
+    listing = "\n".join(f"  {name:10}{part.__doc__}" for name, (part, _) in parts.items())
+    defaults = ", ".join(f"{rounds} for {name}" for name, (_, rounds) in parts.items())
+    parser = argparse.ArgumentParser(
+        prog=command, description=description, epilog=f"parts, of up to 4 minutes each:\n{listing}",
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument("part", choices=parts)
+    parser.add_argument("--rounds", type=int, help=f"each on fresh servers (default: {defaults})")
+    parser.add_argument("--scale", type=float, default=1, help=f"multiplies the {scaled} (default: 1)")
+    options = parser.parse_args()
+    part, rounds = parts[options.part]
+    rounds = rounds if options.rounds is None else options.rounds
+    if rounds < 1 or not 0 < options.scale < math.inf:
+        parser.error("--rounds and --scale must be above 0")
+    return part, Settings(rounds, options.scale)
 
 
 class Cluster:
@@ -51,6 +79,30 @@ class Cluster:
     def kill_and_restart(self, node: int) -> None:
         self.stage.end(f"n{node}", signal.SIGKILL)
         self.stage.servers.append((f"n{node}", self.nodes.launch(node)))
+
+    def wait_for(self, condition: Callable[[], _T | None], what: str) -> _T:
+        """Fails at once if a node or a worker has ended."""
+
+        def checked() -> _T | None:
+            self.stage.check()
+            return condition()
+
+        return wait_for(checked, what)
+
+    def post(self, jobs: Iterable[jobboard.NewJob]) -> None:
+        rest = iter(jobs)
+        while some := list(itertools.islice(rest, 1000)):
+            self.client.post_many(some)
+
+    def events(self, *kinds: str) -> list[jobboard.Event]:
+        """All of these kinds so far. The workers must have ended."""
+        events: list[jobboard.Event] = []
+        cursor: int | str = 0
+        # A page can be empty before the end.
+        while (page := self.client.events(cursor, kinds=kinds)).cursor != cursor:
+            events += page.events
+            cursor = page.cursor
+        return events
 
     def run(self, program: str, *arguments: object, timeout: float = TIMEOUT) -> Any:
         """Runs a load to its end, and returns the JSON that it has printed."""

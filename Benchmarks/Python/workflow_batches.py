@@ -50,8 +50,7 @@ def measure(title: str, rows: int, concurrency: int) -> servers.Figures:
         with psycopg.connect(postgresql.ADDRESS, autocommit=True) as database:
             # Without a key, so that a row can arrive twice.
             database.execute("create table arrivals(number bigint not null, text text not null)")
-            for first in range(0, rows, 1000):
-                cluster.client.post_many(map(JOBS[title], range(first, min(first + 1000, rows))))
+            cluster.post(map(JOBS[title], range(rows)))
             worker = stage.spawn("worker", [sys.executable, "-m", "jobboard", "batch_tasks", "--concurrency", str(concurrency)])
             wait_until_left(cluster, rows - rows // 10)
             python = processes.tree(worker.pid)
