@@ -98,10 +98,10 @@ import Testing
             return FilterMatcher(filter, now: event.time).takes(event)
         }
         #expect(try takes("state=UNCLAIMED board=b name=resize name^=re owner=w position<=5 failure~timeout"))
-        for text in ["state=CLAIMED", "board=c", "name=re", "name^=x", "owner=v", "position<=4", "failure~x"] {
+        for text in ["state=CLAIMED", "board=c", "name=re", "name^=x", "owner=v", "tag=t", "group=g", "position<=4", "failure~x"] {
             #expect(try !takes(text), "\(text)")
         }
-        for text in ["tag=t", "priority=LOW", "failures>=0", "claims>=0", "age>=0s", "key=k"] {
+        for text in ["finished<1h", "priority=LOW", "failures>=0", "claims>=0", "age>=0s", "key=k"] {
             #expect(try JobFilter(text).refusalForEvents?.message.hasPrefix("'") == true, "\(text)")
         }
     }
