@@ -98,7 +98,8 @@ import Testing
             return FilterMatcher(filter, now: event.time).takes(event)
         }
         #expect(try takes("state=UNCLAIMED board=b name=resize name^=re owner=w position<=5 failure~timeout"))
-        for text in ["state=CLAIMED", "board=c", "name=re", "name^=x", "owner=v", "tag=t", "group=g", "position<=4", "failure~x"] {
+        for text in ["state=CLAIMED", "board=c", "name=re", "name^=x", "owner=v", "tag=t", "group=g", "position<=4", "failure~x"]
+        {
             #expect(try !takes(text), "\(text)")
         }
         for text in ["finished<1h", "priority=LOW", "failures>=0", "claims>=0", "age>=0s", "key=k"] {
