@@ -108,7 +108,8 @@ class Operating(unittest.TestCase):
             changes = [
                 ("groups/set", {"pattern": "a", "running": 1}), ("schedules/n/set", NIGHTLY), ("schedules/n/pause", {}),
                 ("schedules/n/resume", {}), ("schedules/n/run", {}), ("schedules/n/delete", {}),
-                ("groups/delete", {"pattern": "a"}),
+                ("groups/delete", {"pattern": "a"}), ("groups/set", {"pattern": "a", "together": True, "running": 1}),
+                ("groups/delete", {"pattern": "a", "together": True}),
             ]
             for path, body in changes:
                 with self.subTest(path):

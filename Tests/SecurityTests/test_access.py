@@ -19,10 +19,10 @@ ROLES = {
     "closeSession registerEntity recordSteps continueJob windUpRun emitOutput",
     "read": "listJobs countJobs getBoard listBoards explainJob findExplanation getHistory findHistory listDependants "
     "watchEvents watchAllEvents listSessions listEntities getCluster getNodes getMetrics getRecentMetrics listGroups "
-    "getStoredJob listStoredJobs followJob getAnswer",
+    "listGroupPolicies getStoredJob listStoredJobs followJob getAnswer",
     # A post with a signal needs two roles.
     "": "postWithSignal restoreJob purgeJob setJob releaseJob pauseBoard resumeBoard setBoard startBulk cancelBulk "
-    "setGroupPolicy deleteGroupPolicy restoreJobWithDependants restoreSteps",
+    "setGroupPolicy deleteGroupPolicy pauseGroup resumeGroup restoreJobWithDependants restoreSteps",
 }
 NO_BOARD = {"getCaller", "getVersion", "openSession", "keepSession", "closeSession", "registerEntity"}
 # An exchange has a refusal for each operation instead.
@@ -60,6 +60,8 @@ BODIES = {
     "pauseBoard": {},
     "setGroupPolicy": {"pattern": "g"},
     "deleteGroupPolicy": {"pattern": "g"},
+    "pauseGroup": {"group": "g"},
+    "resumeGroup": {"group": "g"},
     "setSchedule": {"cron": "@yearly", "job": {"name": "a"}},
     "resumeBoard": {},
     "startBulk": {"action": "purge", "filter": ""},
@@ -247,6 +249,7 @@ def test_the_log_has_the_verb_and_the_name_of_each_change(cluster):
         ("schedules/nightly/set", {"cron": "@yearly", "job": {"name": "a"}}, "set schedules", "schedule=nightly"),
         *((f"schedules/nightly/{verb}", {}, f"{verb} schedules", "schedule=nightly") for verb in verbs),
         *((f"groups/{verb}", {"pattern": "g"}, f"{verb} group policies", "group=g") for verb in ("set", "delete")),
+        *((f"groups/{verb}", {"group": "g"}, f"{verb} groups", "group=g") for verb in ("pause", "resume")),
         ("pause", {"name": "a"}, "pause boards", "job.name=a"),
     ]
     for path, body, action, name in changes:
