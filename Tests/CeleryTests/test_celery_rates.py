@@ -126,7 +126,7 @@ def test_an_autoscaler_grows_for_tasks_with_a_rate(shop, pool, limits):
 
 
 def test_tasks_without_a_rate_are_prefetched(shop):
-    shop.board.set_group("api:free", running=5)
+    shop.board.set_group("api:free", running=5, order="ready")
     worker = shop.worker().ready()
     block(shop, 1, jobboard_group="api:7")
     for group in ("api:free", "other", None):
@@ -140,7 +140,7 @@ def test_a_shared_rate_holds_besides_a_group_s_own_policy(shop):
 
 
 def test_a_group_follows_its_closest_policy(shop):
-    shop.board.set_group("api:free:*", running=5)
+    shop.board.set_group("api:free:*", running=5, order="ready")
     shop.board.set_group("api:free:7", rates=Rate(1, per=1))
     rates = Rates(shop.board)
     expected = {"api:1": True, "api:free:1": False, "api:free:7": True, "api:free:77": False, "other": False, None: False}

@@ -42,8 +42,9 @@ def test_all_of_many_policies_are_read_and_workers_heed_a_shared_rate(direct):
 
 def test_a_test_s_further_boards_get_policies_that_overlap(job_board):
     client = job_board.client_for("first")
-    client.set_group("a:7", running=1)
     client.set_group("a:*", order="fifo")
+    client.set_group("a:free:*", order="ready")
+    client.set_group("a:free:7", running=1)
     client.set_group("a:*", running=9, together=True)
     assert set(job_board.client_for("second").group_policies()) == set(client.group_policies())
 

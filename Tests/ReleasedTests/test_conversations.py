@@ -9,6 +9,11 @@ from releases import LAST, load
 from scenarios import C
 from steps import Conversation, marked_port
 
+#: The start of a job in a binary answer, up to its tags. It lacks its length and a byte of its flags.
+FOLLOW_UP = (
+    r"{}\\x00\\x00\\x00\\x80\\x80\\x{}\\x02\\x00\\x02\\x00\\x00\\x00\\x00\\x00\\x00@\\x00\\x80\\x00\\x00\\x00\\x00\\x00\\x00"
+    r"\\x07\\x07default\\x04next\\x00<now+0h><now+0h>\\x0f\\x00\\x00"
+)
 #: What the changelog asks of users: a key is replaced under its own name, and a filter asks for cancelled jobs.
 MIGRATED = {
     '"post", "newer"': '"post", "later"',
@@ -24,6 +29,9 @@ MIGRATED = {
     ),
     '"state": "failed", "value": {"type": "CommandFailed", "message": "<string>"}': '"state": "done", "value": [2]',
     b"\x04card\x01+".hex(): b"\x04card\x00+".hex(),
+    # A follow-up now inherits its poster's tag. The command declines that, and the binary answers have it.
+    r'"--post", "{\"name\": \"next\"': r'"--post", "{\"inherit\": false, \"name\": \"next\"',
+    FOLLOW_UP.format("H", "80"): FOLLOW_UP.format("K", "81") + r"\\x01\\x01b",
 }
 #: The scenario of attempts comes last. Its job now has its step's error as its last failure.
 LAST_FAILURES = {'"$attempt:card#1", "kind": "attempt"': "Down", '"card", "kind": "error"': "Declined", '/continue"': None}

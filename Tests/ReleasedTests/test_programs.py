@@ -40,6 +40,7 @@ def test_a_worker_finishes_suspended_workflows_without_repeating_a_step_or_a_chi
         source = cluster.folder / f"{WORKFLOWS}.py"
         source.write_text(source.read_text().replace("cause = error.__cause__", "kept = error.details").replace(*READ_DETAILS))
         programs = Programs(cluster.start())
+        cluster.succeed("upgrade", "finalize", "--yes")
         before, resumed = programs.calls(), programs.resume_workflows()
     assert before and not set(before) & set(resumed["calls"])
     assert resumed == load(release / "programs/workflows.expected.json.xz")

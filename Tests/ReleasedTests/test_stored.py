@@ -109,6 +109,12 @@ class StoredClusters(StoredCase):
     def test_clusters_of_the_newest_format_open_whole(self):
         self.check_open_whole([NEWEST])
 
+    @pytest.mark.long
+    def test_workflows_and_fan_ins_of_the_newest_format_finish_after_finalizing(self) -> None:
+        with Cluster.stored(program(), archive := NEWEST / "compacted.tar.xz") as cluster:
+            cluster.start().succeed("upgrade", "finalize", "--yes")
+            self.check_answers(cluster, [], expected_of(archive)["writes"])
+
     def test_the_backup_of_the_newest_format_verifies_and_restores(self):
         self.check_stored_backups([NEWEST])
 

@@ -13,11 +13,11 @@ from contextlib import ExitStack, suppress
 
 from jobboard._nodes import TIMEOUT, free_port
 from matching import differences, relative_time
-from varints import Reader
+from varints import Reader, varint
 
 _HELLO = b"JBCL"
 _REFUSED, _STATUS, _EVENTS, _FAILED, _DIGEST, _ALIVE, _SESSIONS, _BULK_OPERATIONS = 6, 11, 14, 15, 17, 20, 21, 61
-_EXPLANATION, _BACKUP, _FLOW = 50, 90, 100
+_HISTORY, _EXPLANATION, _BACKUP, _FLOW = 40, 50, 90, 100
 # A time is a zigzag varint of six bytes until 2039.
 _TIME = re.compile(rb"([\x80-\xff]{5}[\x00-\x7f])")
 
@@ -39,11 +39,11 @@ def _recorded_request(body):
 
 
 def _replayed_request(text):
-    def varint(match):
+    def moment(match):
         value = 2 * round((time.time() + 3600 * int(match[1])) * 1000)
         return bytes(value >> 7 * index & 0x7F | (index < 5) << 7 for index in range(6)).hex()
 
-    return bytes.fromhex(re.sub(r"<now\+(\d+)h>", varint, text))
+    return bytes.fromhex(re.sub(r"<now\+(\d+)h>", moment, text))
 
 
 def _status(reader):
@@ -98,6 +98,30 @@ def _without_warnings(explanation: bytes) -> bytes:
     return explanation.removesuffix(reader.rest) if flags & 1 << 3 else explanation
 
 
+def _without_labels(event: bytes) -> bytes:
+    """The last release's clients skip the group and the tags, which format 7 adds at the end."""
+    reader = Reader(event)
+    flags = reader.varint()
+    fields = reader.rest
+    reader.take(1), reader.varints(2), reader.string()  # Its kind, position, time and board.
+    # By their flags. The first two say that the id or the name is missing.
+    readers = {3: lambda: reader.take(16), 4: reader.string, 0: reader.string, 1: reader.varint, 2: reader.string}
+    for bit, read in (readers | {5: reader.varint, 6: reader.varint, 7: reader.varint, 8: reader.string}).items():
+        if (flags ^ 0b1_1000) & 1 << bit:
+            read()
+    return varint(flags & ~(0b11 << 9)) + fields.removesuffix(reader.rest) if flags >> 9 else event
+
+
+def _events(body: bytes, tag: int) -> bytes:
+    """A history or a part of a watch, as the last release's clients read it."""
+    reader = Reader(body)
+    _ = reader.varint() if tag == _HISTORY else (reader.string(), reader.string())
+    count = reader.varint()
+    head = body.removesuffix(reader.rest)
+    events = [_without_labels(reader.take(int.from_bytes(reader.take(4), "little"))) for _ in range(count)]
+    return head + b"".join(len(event).to_bytes(4, "little") + event for event in events) + reader.rest
+
+
 def described(body):
     """A node's frame without what varies: times, ports, measurements and the wording of errors."""
     if body.startswith(_HELLO):
@@ -116,6 +140,8 @@ def described(body):
         reader.take(8)
     elif answer["tag"] == _ALIVE:
         answer |= {"session": reader.varint(), "hours": round(reader.varint() / 3_600_000)}
+    elif answer["tag"] in (_HISTORY, _EVENTS):
+        reader.rest = _events(reader.rest, answer["tag"])
     elif answer["tag"] == _EXPLANATION:
         reader.rest = _without_warnings(reader.rest)
     elif answer["tag"] == _BACKUP:

@@ -299,7 +299,9 @@ class Surroundings:
         self._board.ask(f"jobs/{self.root}/restore-steps", {"keep_steps": True})
 
     def _restore_in_bulk(self) -> bool:
-        path = f"/v1/bulk/{self._board.ask('bulk', {'action': 'restore', 'filter': f'tag={self._plan.label}'})['id']}"
+        # Its children inherit the tag.
+        only_root = f"tag={self._plan.label} position<={self._board.get(self.root)['position']}"
+        path = f"/v1/bulk/{self._board.ask('bulk', {'action': 'restore', 'filter': only_root})['id']}"
         return bool(wait_for(lambda: (found := self._board.ask(path))["state"] == "DONE" and found, "a bulk restore")["changed"])
 
     def _has_restored_child(self) -> bool:
