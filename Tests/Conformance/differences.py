@@ -39,6 +39,7 @@ BEHAVIOUR = {
         "reads no durations": "it takes a Duration",
         "claims only known names": "its claims list the registered names",
         "gives tasks no key": "it registers only handlers, and each job has its own options",
+        "has slots for each handler": "its concurrency is that of one name, so a batch delays no other task",
         "passes no trace on": "it sends only the traceparent that a job is given",
     },
 }

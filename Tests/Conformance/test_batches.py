@@ -4,6 +4,7 @@ import signal
 
 import pytest
 from Conformance.board import HOUR_MS, job, ms_between, new_uuid, wait_for
+from Conformance.differences import differs
 from Conformance.driver import Driver
 from Conformance.samples import agrees
 from Conformance.together import together
@@ -114,7 +115,8 @@ def test_gathered_jobs_take_no_slot_and_a_batch_takes_one(start, node):
     assert await_batch(worker, uuids[0]) == uuids
     board.complete(later := worker.post(job("pause", ms=100)))
     board.complete(uuids[0])
-    assert board.history(uuids[0])[-1]["position"] < board.history(later)[-1]["position"]
+    if not differs(start.language, "has slots for each handler"):
+        assert board.history(uuids[0])[-1]["position"] < board.history(later)[-1]["position"]
     assert lifetime_ms(board, uuids[0]) < SOON_MS
 
 
