@@ -208,6 +208,10 @@ import WireFormat
                 (free, Case("postJobs", grouped, 429, "quota_exceeded")),
                 (held, Case("consumeJob", #"{"who":"w1","post":[\#(grouped)]}"#, 429, "quota_exceeded")),
                 (free, Case("deleteGroupPolicy", #"{"pattern":"a"}"#, 404, "not_found")),
+                (
+                    free,
+                    Case("pauseGroup", #"{"group":"a","reason":"\#(String(repeating: "x", count: 9000))"}"#, 413, "too_large")
+                ),
                 (unknown, Case("restoreJobWithDependants", nil, 404, "not_found")),
                 (free, Case("restoreJobWithDependants", nil, 409, "not_trashed")),
                 (trashed, Case("restoreJobWithDependants", nil, 409, "duplicate")),

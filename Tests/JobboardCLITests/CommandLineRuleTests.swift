@@ -28,7 +28,7 @@ import Testing
     /// What they do can be undone, or is what workers do all the time.
     private static let harmless: Set = [
         "accept", "abandon", "bench", "board list", "board pause", "board resume", "board set", "board show", "bulk cancel",
-        "bulk list",
+        "bulk list", "group pause", "group resume",
         "claim", "consume", "count", "demo", "entities", "explain", "explain-claim", "extend", "gateway", "history", "list",
         "log diff", "log dump", "log verify", "owner", "post", "secret new", "serve", "sessions", "show", "status", "watch",
         "work", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "transfer-leader",

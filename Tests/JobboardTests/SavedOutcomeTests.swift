@@ -12,7 +12,7 @@ import WireFormat
         "max_failures":2,"max_failures_is_default":true,
         "max_lost_claims":0,"tags":["t"],"traceparent":"p","lease_ms":3000,"group":"g","after":["\(id)"],
         "after_group":"h","after_failed":"run","max_run_ms":4,"on_conflict":"extend_delay","max_delay_ms":5},
-        {"name":"b","key":"k","key_for_ms":6,"delay_ms":7,"expires_after_ms":8,
+        {"name":"b","key":"k","key_for_ms":6,"delay_ms":7,"expires_after_ms":8,"group":"g","group_inherited":true,"inherit":false,
         "on_trash":{"name":"c","details":[1.10],"max_failures":3}}]}
         """
 

@@ -69,8 +69,8 @@ extension Schema {
 
     private func check(_ value: JSONValue, _ fields: [Field], at path: String) throws(Problem) {
         guard let members = value.members else { throw wrong(path) }
-        assert(fields.count <= UInt64.bitWidth)
-        var seen: UInt64 = 0
+        assert(fields.count <= UInt128.bitWidth)
+        var seen: UInt128 = 0
         for member in members {
             let offset = path.isEmpty ? member.name : "\(path).\(member.name)"
             guard let index = fields.indices.first(where: { fields[$0].name == member.name }) else {
