@@ -74,7 +74,7 @@ struct BoardSetup {
 }
 
 extension FlowControl {
-    func pausedGroups() async throws -> [GroupStatus] {
+    func pausedGroups() async throws(JobboardError) -> [GroupStatus] {
         var paused: [GroupStatus] = []
         var cursor: String? = ""
         while let from = cursor {
