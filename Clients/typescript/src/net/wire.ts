@@ -46,8 +46,8 @@ export interface WireJob {
   on_trash?: WireTrashHook | null; on_trash_job?: string | null; called_by?: WireJobLink | null;
   suspended?: WireSuspension | null; steps?: WireStep[] | null; signals?: WireSignal[] | null; omitted_steps?: number | null;
   overcome_failures?: number | null; step_failures?: number | null; lost_signals?: number | null; strict?: string | null;
-  held?: WireHold | null; warnings?: string[] | null; duplicate?: boolean | null; partial?: boolean | null; gone?: boolean | null;
-  may_be_outdated?: boolean | null; group_inherited?: boolean | null; superseded?: boolean | null;
+  held?: WireHold | null; group_inherited?: boolean | null; superseded?: boolean | null; warnings?: string[] | null;
+  duplicate?: boolean | null; partial?: boolean | null; gone?: boolean | null; may_be_outdated?: boolean | null;
 }
 
 export interface WireOutcome {
@@ -97,8 +97,8 @@ export interface WireEvent {
   "RESTORED" | "PURGED" | "PAUSED" | "RESUMED" | "CHANGED" | "REPLACED" | "BULK_STARTED" | "BULK_DONE" | "MISSED" | "SUSPENDED" |
   "WOKEN" | "SIGNALLED" | "CONTINUED" | "RECORDED_LATE" | "SIGNALS_LOST"; at: string; board: string; uuid: string | null;
   job: string | null; name: string | null; owner: string | null; fence: number | null; failure: string | null;
-  step?: string | null; in?: boolean | null; out?: boolean | null; bulk?: number | null; group?: string | null;
-  tags?: string[] | null; cursor: string;
+  group?: string | null; tags?: string[] | null; step?: string | null; in?: boolean | null; out?: boolean | null;
+  bulk?: number | null; cursor: string;
 }
 
 export interface WireBook {
@@ -109,7 +109,7 @@ export interface WireTrashHook {
   name: string; priority?: "VERY_HIGH" | "HIGH" | "NORMAL" | "LOW" | "VERY_LOW" | null; details?: unknown; book?: WireBook | null;
   not_before?: string | null; max_failures?: number | null; max_lost_claims?: number | null; tags?: string[] | null;
   lease_ms?: number | null; max_failures_is_default?: boolean | null; group?: string | null; max_run_ms?: number | null;
-  delay_ms?: number | null; expires_after_ms?: number | null; inherit?: boolean | null;
+  group_inherited?: boolean | null; inherit?: boolean | null; delay_ms?: number | null; expires_after_ms?: number | null;
 }
 
 export interface WireJobLink {
@@ -136,9 +136,9 @@ export interface WireNewJob {
   max_lost_claims?: number | null; tags?: string[] | null; traceparent?: string | null; key_until?: string | null;
   lease_ms?: number | null; max_failures_is_default?: boolean | null; group?: string | null; after?: string[] | null;
   after_group?: string | null; after_failed?: "trash" | "run" | "wait" | null; max_run_ms?: number | null;
-  on_trash?: WireTrashHook | null; key_for_ms?: number | null;
-  on_conflict?: "same" | "refuse" | "replace" | "extend_delay" | "supersede" | null; delay_ms?: number | null;
-  expires_after_ms?: number | null; max_delay_ms?: number | null; inherit?: boolean | null; group_inherited?: boolean | null;
+  on_trash?: WireTrashHook | null; group_inherited?: boolean | null; key_for_ms?: number | null;
+  on_conflict?: "same" | "refuse" | "replace" | "extend_delay" | "supersede" | null; inherit?: boolean | null;
+  delay_ms?: number | null; expires_after_ms?: number | null; max_delay_ms?: number | null;
 }
 
 export interface WireScheduleOutcome {
