@@ -104,6 +104,8 @@ import Testing
         let ids = try await post(1...3)
         _ = try await bench.board.claimNext(
             worker: "crashed", count: 3, wait: .zero, lease: .seconds(1), priorities: [], name: nil, board: nil, timeout: nil)
+        bench.board.clock.advance(by: .seconds(2))
+        try #require(try await jobs(ids).map(\.lostClaims) == [1, 1, 1])
         try await bench.board.advance(by: .seconds(600))
         var configuration = JobboardWorker.Configuration()
         configuration.concurrency = 1

@@ -15,10 +15,6 @@ struct WorkCommand: AsyncParsableCommand {
             The command gets the job's details on its standard input, and its uuid in JOBBOARD_JOB. Exit code 0 consumes the \
             job; any other is a failure. If the claim is lost, the command gets SIGTERM, and SIGKILL five seconds later.
 
-            With --batch, the command gets several jobs of one name, each as a line of JSON, and its exit code is for all. \
-            If that is 0, lines that it has written to the file in JOBBOARD_OUTCOMES give single jobs a result or an error. \
-            Each has "uuid", and "result" or "error". A batch has no steps.
-
             On SIGTERM or SIGINT, the worker stops its commands in the same way, and abandons their jobs without a failure. \
             Open steps of a script may end first. --check runs the code between steps, but no step.
 
@@ -26,7 +22,6 @@ struct WorkCommand: AsyncParsableCommand {
               jobboard work --who worker-1 -- ./resize.sh
               jobboard work --who worker-2 -n 8 --name send-email -- \\
                 sh -c 'jq -r .to | xargs ./send'
-              jobboard work --who worker-3 --name index --batch 500 -- ./index.sh
 
             Manual: Docs/CommandLine.md#work, Docs/Commands/Workers.md#jobboard-work
             """)
@@ -60,8 +55,8 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Run the command once for up to this many jobs, from 2 to 1000. A batch counts once towards -n.", valueName: "number",
-            variable: "JOBBOARD_WORK_BATCH"))
+            "Run the command once for up to this many jobs, from 2 to 1000, each a line of JSON on its standard input.",
+            valueName: "number", variable: "JOBBOARD_WORK_BATCH"))
     var batch: Int?
 
     @Option(
