@@ -13,17 +13,18 @@ UNSEEN = {
     "Schedule.warning": "only the answer to setting a schedule has it",
 }
 
-_BY_ALL = {"NewJob.group_inherited": "it is only for copying jobs"}
+#: Swift's driver reads posts with the server's own table.
+_FOR_COPIES = {"NewJob.group_inherited": "it is only for copying jobs"}
 
 #: Fields of /openapi.json that a library doesn't map.
 OMITTED = {
     "python": {
-        **_BY_ALL,
+        **_FOR_COPIES,
         "Job.after_unknown_group": "the post logs a warning instead",
     },
-    "swift": _BY_ALL,
-    "typescript": _BY_ALL,
-    "go": _BY_ALL,
+    "swift": {},
+    "typescript": _FOR_COPIES,
+    "go": _FOR_COPIES,
 }
 
 #: Behaviour that isn't shared. The tests expect the difference.

@@ -182,7 +182,7 @@ import WireFormat
             #expect(try await names("/v1/boards/b/events?from=1&filter=name%5E%3Dre", "events") == ["resize", "report"])
             let wrong = [
                 "/v1/boards/b/jobs?filter=colour%3Dred", "/v1/boards/b/jobs?filter=name%3Da&name=a",
-                "/v1/boards/b/jobs?filter=board%3Dc", "/v1/boards/b/events?filter=tag%3Dt",
+                "/v1/boards/b/jobs?filter=board%3Dc", "/v1/boards/b/events?filter=key%3Dk",
             ]
             for address in wrong {
                 #expect(try await gateway.get(address).problem()["key"] as? String == "filter", "\(address)")

@@ -30,7 +30,7 @@ def test_a_policy_limits_each_group_also_when_answers_are_lost(client, proxy, di
     assert (first.uuid,) in [reason.waits_for for reason in client.explain(second).reasons]
     assert (client.status().groups, client.status().limited) == (2, 1)
     assert [(job.uuid, job.group) for job in client.jobs("group=c:2")] == [(other.uuid, "c:2")]
-    (policy,) = client.set_group("c:*", rates=[Rate(1, 60)], reset=True)
+    (policy,) = client.set_group("c:*", rates=[Rate(1, 60)], order="ready", reset=True)
     assert (policy.running, policy.rates[0].per, client.group_policies()) == (None, 60, [policy])
     assert client.delete_group("c:*") == []
 

@@ -86,6 +86,7 @@ def test_every_route_has_a_method_and_acts_once(has_own_routes, client, proxy, d
     assert [each.uuid for each in (*client.parents(last), *client.dependants(follow_up))] == [follow_up, last.uuid]
     assert client.cancel(last).last_failure == "cancelled" and events(direct).count("TRASHED") == 3
     assert client.set_group("g", running=1) == client.group_policies() and client.delete_group("g") == []
+    assert client.pause_group("g").limited_by == "group_paused" and client.resume_group("g").limited_by is None
     yearly = client.set_schedule("s", NewJob("three"), cron="@yearly")
     assert list(client.schedules()) == [yearly] and client.schedule_times(1, cron="@yearly").times == (yearly.next,)
     assert client.pause_schedule("s").paused and not client.resume_schedule("s").paused
@@ -113,8 +114,8 @@ def test_every_route_has_a_method_and_acts_once(has_own_routes, client, proxy, d
     routes = [f"{method.upper()} {path}" for path, methods in paths.items() if about_jobs.match(path) for method in methods]
     assert len(routes) > 35
     unused = [route for route in routes if not any(re.fullmatch(re.sub(r"{\w+}", "[^/]+", route), call) for call in used)]
-    # Only a worker continues jobs and winds up runs.
-    others = "/exchange/sessions|/continue|/wind-up"
+    # Only a worker continues jobs and winds up runs, and only a board with many policies is asked for them.
+    others = "/exchange/sessions|/continue|/wind-up|/groups/policies"
     others += "" if has_own_routes else r"|/(jobs|claim|extend|consume|abandon|finish|record|signal)$"
     assert [route for route in unused if not re.search(others, route)] == []
 

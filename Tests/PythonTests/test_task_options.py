@@ -120,6 +120,8 @@ def cases(client):
             lambda job: limited(job) and (after(job, job.expires_on), lease(job)) == (HOUR, 77),
             None,
         ),
+        # Only a descendant shows an effect; see test_tenants.py.
+        ({"inherit": False, "tags": ["own"]}, has(tags=("own",)), None),
         ({"timeout": 100, "max_run": 50}, has(max_run=50), None),
         ({"on_trash": jobboard.App().task(name="undo")(lambda: None)}, lambda job: job.on_trash["name"] == "undo", None),
     ]

@@ -159,8 +159,8 @@ func TestAGroupsLimitsAreSetReadAndDeleted(t *testing.T) {
 	set(want)
 	want.Running = jobboard.NoJobs
 	set(jobboard.GroupPolicy{Running: jobboard.NoJobs})
-	want = jobboard.GroupPolicy{Pattern: "c:*", MaxJobs: jobboard.NoJobs}
-	set(jobboard.GroupPolicy{MaxJobs: jobboard.NoJobs, Reset: true})
+	want = jobboard.GroupPolicy{Pattern: "c:*", Order: jobboard.OrderReady, MaxJobs: jobboard.NoJobs}
+	set(jobboard.GroupPolicy{Order: jobboard.OrderReady, MaxJobs: jobboard.NoJobs, Reset: true})
 	_, err := echo.Post(ctx, client, nil, jobboard.Group("c:1"))
 	is(t, err, jobboard.ErrQuotaExceeded)
 

@@ -146,8 +146,9 @@ describe("although answers are lost", () => {
     await app.post("a", null, { group: "user:1" });
     await assert.rejects(app.post("a", null, { group: "user:1" }), hasCode("quota_exceeded"));
     await assert.rejects(app.setGroup(pattern, { running: Number.NaN }), hasCode("invalid_argument", /running is NaN/));
-    await app.setGroup(pattern, { running: 4, reset: true });
-    assert.deepEqual(await app.groupPolicies(), [{ pattern, running: 4, rates: [] }]);
+    await assert.rejects(app.setGroup(pattern, { running: 4, reset: true }), hasCode("invalid_argument", /fifo/));
+    await app.setGroup(pattern, { running: 4, order: "ready", reset: true });
+    assert.deepEqual(await app.groupPolicies(), [{ pattern, running: 4, order: "ready", rates: [] }]);
     await app.deleteGroup(pattern);
     assert.deepEqual([await app.groupPolicies(), await app.count()], [[], 1]);
     await assert.rejects(app.deleteGroup(pattern), hasCode("not_found"));

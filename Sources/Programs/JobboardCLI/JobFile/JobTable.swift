@@ -56,8 +56,8 @@ struct JobTable {
         if rules.isAllDetails, !title.isEmpty { return (.plain(title), title) }
         if word == "name", let name = rules.name { return (.name(title: title, given: name), word) }
         if word == "board" { return (.field(key: word, .board), word) }
-        if let field = JobField.inputs.first(where: { $0.key == word }) { return (.field(key: word, field.kind), word) }
-        if JobField.inputs.contains(where: { $0.key == word + "_ms" }) { return (.duration(key: word + "_ms"), word + "_ms") }
+        if let field = RowRules.options.first(where: { $0.key == word }) { return (.field(key: word, field.kind), word) }
+        if RowRules.options.contains(where: { $0.key == word + "_ms" }) { return (.duration(key: word + "_ms"), word + "_ms") }
         return (title.isEmpty ? .unnamed : .detail(title), title)
     }
 
@@ -75,7 +75,7 @@ struct JobTable {
         }
         let words = cells.map(Self.word)
         if words == header.cells.map(Self.word) { return false }
-        let fields = words.count { word in JobField.inputs.contains { $0.key == word || $0.key == word + "_ms" } }
+        let fields = words.count { word in RowRules.options.contains { $0.key == word || $0.key == word + "_ms" } }
         guard Set(words).count > 1, fields > 1 || Set(words) == Set(header.cells.map(Self.word)) else { return true }
         throw .usage("line \(row.line): this looks like a header, but so does line \(header.line); remove one of them")
     }

@@ -9,10 +9,13 @@ struct RowRules: Sendable {
         case ignored = "were ignored (--as-details keeps them)"
     }
 
-    private static let optionKeys = Set(JobField.inputs.map(\.key) + ["board"])
+    /// The fields that a column can set. A job from a file has no ancestor, so keys about inheritance are data.
+    static let options = JobField.inputs.filter { $0.key != "inherit" && $0.key != "group_inherited" }
+    private static let optionKeys = Set(options.map(\.key) + ["board"])
     /// Without the keys that users' rows may well have as data.
     private static let knownKeys = Set(JobField.all.map(\.key)).subtracting([
         "steps_version", "overcome_failures", "lost_signals", "warnings", "may_be_outdated", "claimed_on", "strict", "held",
+        "inherit", "group_inherited", "superseded",
     ])
     private static let jobWords = Set(knownKeys.union(optionKeys).map(letters))
     /// The options whose names an export may have for its own columns.
