@@ -42,7 +42,13 @@ extension SimulatedClient {
         }
 
         /// A post whose key another job has may change or signal that job, and says that it posted nothing.
-        var mayChangeAnotherJob: Bool { if case .post(let job) = self { job.onConflict != .same } else { isSignal } }
+        var mayChangeAnotherJob: Bool {
+            switch self {
+            case .post(let job): job.onConflict != .same
+            case .board(.post(_, let jobs)): jobs.contains { $0.onConflict != .same }
+            default: isSignal
+            }
+        }
     }
 
     /// Nil for a read, and for opening a session.
