@@ -19,12 +19,12 @@ import WireFormat
             id: .random(), board: "b", name: "n", details: [], priority: .normal, createdOn: FieldSample.past, position: 1,
             lastModified: FieldSample.past)
         let extras = keys(of: JobExtras.Values(), JobWorkflow.Values())
-        let setByBoard = ["schedule", "scheduled_for", "run_until", "checkpoint"] + kin + progress
+        let setByBoard = ["schedule", "scheduled_for", "run_until", "checkpoint", "superseded"] + kin + progress
         let posted = keys(of: NewJob("n"), PostOptions.Values()).union(extras).subtracting(setByBoard)
         #expect(posted == Set(JobField.inputs.map(\.key)))
         // `duplicate` and `warnings` belong to the response.
         let stored = keys(of: job, RareFields.Values()).union(extras).union(["duplicate", "warnings"]).subtracting([
-            "max_delay_ms"
+            "max_delay_ms", "inherit",
         ])
         #expect(stored == Set(JobField.outputs.map(\.key)))
         #expect(Set(JobField.all.map(\.key)).count == JobField.all.count)
@@ -36,11 +36,12 @@ import WireFormat
             "id": ["uuid"], "keyMilliseconds": ["key_for_ms"], "keyEnd": ["key_until"], "failureLimit": ["max_failures"],
             "lostClaimLimit": ["max_lost_claims"], "claimCount": ["claims"], "failureCount": ["failures"],
             "claimEnd": ["lease_until", "session"], "isPartial": ["partial"], "isGone": ["gone"], "origin": [], "options": [],
-            "rare": [], "extras": [], "turn": [], "part": [], "marks": [], "parents": kin, "workflow": [], "hasWaited": [],
+            "rare": [], "extras": [], "turn": [], "part": [], "parents": kin, "workflow": [], "hasWaited": [],
             "inbox": ["signals"], "suspension": ["suspended"], "caller": ["called_by"], "hook": ["on_trash"],
             "hookJobs": ["on_trash_job"], "omitted": ["omitted_steps"], "countsAtLastStep": ["overcome_failures"], "rank": [],
             "needsRaces": [], "hasClaimStart": ["claimed_on"], "movedResultBytes": [], "referencedBytes": [],
             "cancelledRun": [], "undone": [], "earlierRun": [], "lastPost": [], "startingSignals": [],
+            "marks": ["superseded"], "isGroupInherited": ["group_inherited"], "inheritsNothing": ["inherit"], "olderVersions": [],
             "ownerSeesRaces": ["steps_version"],
             "ownerKnowsAttempts": ["steps_version"], "errorRecording": ["strict", "held"], "isSameExplicit": ["on_conflict"],
             "isFailureLimitDefault": ["max_failures_is_default"], "isMaxFailuresDefault": ["max_failures_is_default"],
@@ -56,8 +57,9 @@ import WireFormat
     @Test(.timeLimit(.minutes(3)))
     func `every field goes in and comes out through the library, the command line and HTTP`() async throws {
         let samples = FieldSample.common + FieldSample.absolute + FieldSample.relative + FieldSample.waiting
-        // Only libraries mark their default, so there is no option for it.
-        #expect(Set(samples.map(\.key) + ["max_failures_is_default"]) == Set(JobField.inputs.map(\.key)))
+        // `post` has no option for these: only libraries mark their default, and only descendants inherit.
+        let others = ["max_failures_is_default", "inherit", "group_inherited"]
+        #expect(Set(samples.map(\.key) + others) == Set(JobField.inputs.map(\.key)))
         let description = try ClusterDescription(name: "test", nodesOnLoopback: 1, serveHTTP: true)
         let cluster = try TemporaryCluster(description, in: try TemporaryFolder(for: "test"))
         let client = try cluster.makeClient(timeout: .seconds(30))
@@ -71,6 +73,7 @@ import WireFormat
             try await fillTheWorkflowsFields(&interfaces)
             try await fillTheFieldsOfFormatFive(&interfaces)
             try await fillTheAttemptFields(&interfaces)
+            try await fillTheTenantFields(&interfaces)
             // The mark needs a loss, which Tests/FlowTests/test_lost_ranges.py makes. WorkflowRouteTests has the other two.
             let elsewhere = ["may_be_outdated", "steps_version", "warnings"]
             #expect(interfaces.keysWithValues == Set(JobField.outputs.map(\.key)).subtracting(elsewhere))
@@ -118,6 +121,23 @@ import WireFormat
         let flow = client.flowControl(board: board)
         try await flow.set(Schedule("yearly", .cron("@yearly"), job: NewJob("n")))
         _ = try await interfaces.read(flow.runSchedule("yearly").id, on: board)
+    }
+
+    private func fillTheTenantFields(_ interfaces: inout Interfaces) async throws {
+        let client = interfaces.client
+        var version = NewJob("sync")
+        version.group = "customer"
+        version.key = "k"
+        version.onConflict = .supersede
+        let old = try await client.post(version, board: "tenants").job
+        _ = try await client.claim(old.id, worker: "ann", board: "tenants")
+        let child = NewJob("part")
+        let claim = ClaimCredential(board: "tenants", job: old.id, who: "ann")
+        _ = try await client.perform(.record(StepRequest(claim, steps: [NewStep("part", .child(child))])))
+        #expect(try await interfaces.read(child.id, on: "tenants").job.isGroupInherited)
+        version.id = .random()
+        try await client.post(version, board: "tenants")
+        #expect(try await interfaces.read(old.id, on: "tenants").job.isSuperseded)
     }
 
     private func fillTheAttemptFields(_ interfaces: inout Interfaces) async throws {
