@@ -52,7 +52,7 @@ struct ChaosAdmin {
 
     /// No verb changes this policy or this schedule.
     private func prepare() async throws {
-        try await flow.setPolicy(GroupPolicy(running: FlowLedger.limit), for: FlowLedger.limited)
+        try await flow.setPolicy(GroupPolicy(running: FlowLedger.limit, order: .ready), for: FlowLedger.limited)
         try await flow.set(Schedule("tick", .every(.seconds(1)), job: NewJob("tick"), catchUp: .all))
     }
 
