@@ -121,6 +121,7 @@ def test_no_policy_takes_fifo_from_a_group_unless_it_states_an_order(node: Board
     before = node.ask("group", "list", "--policies")
     node.refuse(2, "'early:7' would take the order fifo of 'early:*'", "group", "set", "early:7", "--running", 1)
     node.refuse(2, "'late:7' would take the order fifo of 'late:*'", "group", "set", "late:*", "--order", "fifo")
+    node.refuse(2, "'early:*' would end its order fifo", "group", "set", "early:*", "--reset", "--running", 1)
     assert node.ask("group", "list", "--policies") == before
     node.succeed("group", "set", "early:7", "--running", 1, "--order", "fifo")
     node.succeed("group", "set", "late:7", "--order", "ready")
@@ -211,9 +212,10 @@ def test_lists_filter_by_the_times_of_posts_and_ends() -> None:
         (2, "must be in the future", "group pause g --until 2001-01-01T00:00:00Z"),
         (2, "key", "post a --on-conflict supersede"),
         (2, "soon", "list finished<soon"),
+        (2, "the name of one group", "list group=t:*"),
         (2, "applies only to lists", "watch finished<1h"),
     ],
-    ids=range(9),
+    ids=range(10),
 )
 def test_bad_input(node: Board, status: int, cause: str, command: str) -> None:
     node.refuse(status, cause, *command.split())

@@ -29,6 +29,13 @@ import Testing
             target: Dictionary(uniqueKeysWithValues: target.map { ($0.id, $0) }), now: now)
     }
 
+    @Test func `the copy of a superseded job is trashed, and the loss of its mark is reported`() {
+        var old = Self.job(1, .claimed)
+        old.changeRare { $0.extras = JobExtras.changing($0.extras) { $0.marks.insert(.isSuperseded) } }
+        let copies = Self.plan([old, Self.job(2)]).copies
+        #expect(copies.map(\.isTrashed) == [true, false] && copies.map(\.losses) == [[.version], []])
+    }
+
     @Test func `a job that waits for a group comes after that group's first job, however young`() {
         let jobs = [Self.job(4, group: "g"), Self.job(3, group: "g"), Self.job(2, after: [1]), Self.job(1, afterGroup: "g")]
         #expect(Self.plan(jobs).steps.map(\.job.id.low) == [3, 1, 2, 4])

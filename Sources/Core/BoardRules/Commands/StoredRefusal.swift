@@ -162,6 +162,9 @@ package final class StoredRefusal: Sendable {
                     .unclaimable, "job \(value(0)) must wait for the shared limit of groups '\(value(1))'", reason: .limited)
             case .groupPaused:
                 JobboardError(.unclaimable, "job \(value(0)) must wait: group \(value(1)) is paused", reason: .paused)
+            case .dropsOrder where value(0) == value(1):
+                JobboardError(
+                    .invalidArgument, "the new policy for '\(value(0))' would end its order fifo; give it an order, fifo or ready")
             case .dropsOrder:
                 JobboardError(
                     .invalidArgument,

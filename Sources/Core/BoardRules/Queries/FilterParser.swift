@@ -145,7 +145,7 @@ struct FilterParser {
         case .failure: .failure(containing: try checked(value))
         case .details: throw error(Self.detailsForms)
         case .key: .key(try checked(value))
-        case .group: .group(try checked(value))
+        case .group: .group(try group(value))
         case .schedule: .schedule(try checked(value))
         case .waitsFor: .waitsFor(try checked(value))
         }
@@ -161,6 +161,12 @@ struct FilterParser {
             found.append(value)
         }
         return found
+    }
+
+    /// No group has a star in its name, so a pattern as policies have it would silently match nothing.
+    private func group(_ value: String) throws(JobboardError) -> String {
+        guard !value.unicodeScalars.contains("*") else { throw error("expected the name of one group; patterns are for policies") }
+        return try checked(value)
     }
 
     private func number(_ value: String) throws(JobboardError) -> UInt64 {

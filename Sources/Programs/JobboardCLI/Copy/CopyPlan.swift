@@ -6,6 +6,7 @@ struct CopyPlan {
     enum Loss: String, CaseIterable {
         case claim = "claimed before, now unclaimed"
         case key = "copied without a key that was released or about to be"
+        case version = "superseded before, now cancelled, so that a restore by id would run them"
         case failures = "copied without the count of failures and lost claims, and without the last progress"
         case output = "copied without any output, log or answers of earlier runs"
         case posts = "copied with posted signals as plain ones, which start no successor, since that needs the job's key"
@@ -199,6 +200,7 @@ struct CopyPlan {
             step.losses.append(.dependency)
         }
         if step.job.dropReleasedKey(isOver: step.isTrashed, wasClaimed: job.claims > 0, now: now) { step.losses.append(.key) }
+        if job.isSuperseded { step.losses.append(.version) }
         step.steps = steps
         if job.claims > 0 || !job.steps.isEmpty { step.losses.append(.output) }
         if steps?.allSignals.contains(where: { $0.origin.isPosted && $0.post(reaching: step.job) == nil }) == true {

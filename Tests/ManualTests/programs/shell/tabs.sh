@@ -54,7 +54,7 @@ case ${1:-$JOBBOARD_NAME} in
     index)
         # tab batch
         # index.sh; run it with: jobboard work --who w1 --name index --batch 500 -- sh index.sh
-        sh insert-all.sh >"$JOBBOARD_OUTCOMES"    # a line of JSON for each job, in and out
+        sh insert-all.sh >"$JOBBOARD_OUTCOMES"    # JSON lines: jobs in, outcomes out
         # end
         ;;
     order)
