@@ -60,6 +60,8 @@ struct TenantCheck {
         case .recordedLate: jobs[id]?.runsUntil = nil
         case .trashed:
             jobs[id]?.state = .trashed
+            // A compensation that has failed has ended. An operator may restore it at any time, even after the newer version.
+            jobs[id]?.undoes = nil
             guard event.failure == BoardMachine.superseded, event.owner != nil else { break }
             jobs[id]?.runsUntil = event.time.adding(milliseconds: machine.limits.windUpMilliseconds)
         default: break
