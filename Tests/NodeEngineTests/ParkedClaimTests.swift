@@ -16,8 +16,7 @@ import WireFormat
         let claims = node.takeReplies().filter { $0.claimed != nil }
         #expect(claims.map(\.client) == [inputs[1].client])
         #expect(claims.first?.claimed?.count == 1)
-        // The post, and the one claim that it woke.
-        #expect(node.engine.state.index == commands + 2)
+        #expect(node.engine.state.index == commands + 1, "the post and the claim share an entry")
         #expect(node.engine.leader.claims.parked.count == 3)
         try node.turn([node.post()])
         #expect(node.takeReplies().filter { $0.claimed != nil }.map(\.client) == [inputs[2].client])
@@ -83,7 +82,9 @@ import WireFormat
         let first = node.claim()
         let second = node.claim("work")
         try node.turn([first, second])
-        try node.turn([node.post("work"), node.post("urgent", priority: .high)])
+        try node.turn([node.post("work", delay: 5), node.post("urgent", priority: .high, delay: 5)])
+        try node.tick()
+        try node.tick()
         let served = node.takeReplies().filter { $0.claimed != nil }
         #expect(served.map(\.client) == [first.client, second.client])
         #expect(served.map { $0.claimed?.map(\.name) } == [["urgent"], ["work"]])

@@ -94,6 +94,7 @@ package struct Engine: Sendable {
         buildNameIndexes()
         serveParkedClaims()
         if !servesClients { leaveOldFormat() }
+        if !leader.writes.isEmpty, !leader.claims.parked.isEmpty { serveExpectedJobs() }
         sealBatches()
         proposeBulkStep()
         proposeScheduleSteps()

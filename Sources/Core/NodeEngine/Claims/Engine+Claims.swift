@@ -5,9 +5,10 @@ import WireFormat
 /// What the engine does with a claim of the next job is decided by `ClaimQueue`, and carried out here.
 extension Engine {
     /// False if the claim is to be judged like any other write.
-    mutating func admitClaim(_ write: Write, _ want: ClaimNext, waited: Bool) -> Bool {
+    mutating func admitClaim(_ write: Write, _ want: ClaimNext, waited: Bool, expectsJob: Bool) -> Bool {
         let admission = leader.claims.admit(write, want, waited: waited, &leader.noOpAnswers, in: state.machine)
         if case .propose = admission { return false }
+        if case .park = admission, expectsJob { return false }
         perform(admission, of: write)
         return true
     }
@@ -96,6 +97,30 @@ extension Engine {
             takeWrite(write, waited: true)
             // If it was answered without being proposed, its job is still there for the next claim.
             if leader.claims.jobsInFlight(on: board) > before { leader.claims.parked.isInFlight(write.client, on: board) }
+        }
+    }
+
+    /// Puts parked claims at the end of the block that is about to be proposed, for the jobs that it will probably make
+    /// claimable. That saves their workers a commit. A claim that gets nothing is parked again.
+    mutating func serveExpectedJobs() {
+        guard replica.isReadyToPropose else { return }
+        var jobs: [ExpectedJob] = []
+        for write in leader.writes.takeUnseen() {
+            state.machine.addExpectedJobs(of: write.call.command, to: &jobs, most: turn.answers)
+        }
+        // By board, how many more jobs the claims from here can take.
+        var spare: [String: Int] = [:]
+        for job in jobs where turn.answers > 0 && leader.writes.hasCapacity(for: settings.largestParkedClaim) {
+            let before = leader.claims.jobsInFlight(on: job.board)
+            // Claims in flight keep ready jobs from being offered, so a steady stream of these would starve other claims.
+            guard spare[job.board] != nil || before == 0 || state.machine.offeredCount(board: job.board) == 0 else { continue }
+            while spare[job.board, default: 0] == 0, turn.answers > 0, let write = leader.claims.parked.removeClaim(for: job) {
+                turn.answers -= 1
+                guard connections.contains(write.client.connection) else { continue }
+                takeWrite(write, waited: true, expectsJob: true)
+                spare[job.board] = leader.claims.jobsInFlight(on: job.board) - before
+            }
+            if let count = spare[job.board], count > 0 { spare[job.board] = count - 1 }
         }
     }
 

@@ -166,7 +166,8 @@ struct ParkedClaims: Sendable {
     mutating func nextServable(on board: String, in machine: BoardMachine, _ left: inout Int) -> Write? {
         while left > 0, let slot = boards[board]?.openings.first {
             left -= 1
-            if let job = machine.readyJob(slot), job.board == board, let ticket = firstClaim(fitting: job),
+            if let job = machine.readyJob(slot), job.board == board,
+                let ticket = firstClaim(on: board, fitting: job.name, job.priority),
                 throttle.minRanks[board] == nil || request(ticket).map(machine.mayClaim) == true
             {
                 boards[board]!.isServingOpening = true
@@ -198,16 +199,19 @@ struct ParkedClaims: Sendable {
         return throttle.applied(to: want)
     }
 
-    private func firstClaim(fitting job: ReadyJob) -> UInt64? {
-        let ofName = firstClaim(of: job.name, fitting: job)
-        let ofAny = firstClaim(of: nil, fitting: job)
-        return [ofName, ofAny].compactMap { $0 }.min()
+    /// Removes and returns the oldest claim that the job would fit.
+    mutating func removeClaim(for job: ExpectedJob) -> Write? {
+        guard throttle.minRanks[job.board] == nil, let ticket = firstClaim(on: job.board, fitting: job.name, job.priority)
+        else { return nil }
+        return remove(ticket)
     }
 
-    private func firstClaim(of name: String?, fitting job: ReadyJob) -> UInt64? {
+    private func firstClaim(on board: String, fitting name: String, _ priority: JobPriority) -> UInt64? {
         var first: UInt64?
-        for group in boards[job.board]?.groups[name] ?? [] where group.priorities & job.priority.bit != 0 {
-            if let ticket = group.tickets.first, ticket < first ?? .max { first = ticket }
+        for name in [name, nil] as [String?] {
+            for group in boards[board]?.groups[name] ?? [] where group.priorities & priority.bit != 0 {
+                if let ticket = group.tickets.first, ticket < first ?? .max { first = ticket }
+            }
         }
         return first
     }

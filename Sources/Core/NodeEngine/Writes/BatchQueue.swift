@@ -35,6 +35,14 @@ struct BatchQueue: Sendable {
 
     func hasCapacity(for bytes: Int, limit: Int) -> Bool { byteCount + bytes <= limit }
 
+    /// The writes of the last batch that this has not returned before.
+    mutating func takeUnseen() -> ArraySlice<Write> {
+        guard !batches.isEmpty else { return [] }
+        let last = batches.count - 1
+        defer { batches[last].seen = batches[last].writes.count }
+        return batches[last].writes[batches[last].seen...]
+    }
+
     mutating func popFirst() -> Batch? {
         guard let first = batches.popFirst() else { return nil }
         byteCount -= first.byteCount
@@ -60,6 +68,7 @@ struct Batch: Sendable {
     var growth: UInt64 = 0
     /// Its commands, with each exchange counted as its operations.
     var operations = 0
+    fileprivate var seen = 0
 
     var byteCount: Int { payload.count }
 

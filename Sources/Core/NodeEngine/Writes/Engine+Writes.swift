@@ -4,8 +4,8 @@ import WireFormat
 
 extension Engine {
     /// Answers a write, lets it wait, or queues it for the log. `waited`: it is a claim that was admitted before and has waited
-    /// here since.
-    mutating func takeWrite(_ write: consuming Write, waited: Bool = false) {
+    /// here since. `expectsJob`: it is logged even if there is no job for it yet.
+    mutating func takeWrite(_ write: consuming Write, waited: Bool = false, expectsJob: Bool = false) {
         guard leads else { return redirectToLeader(write.client) }
         guard turn.acceptsWrites else {
             let error = JobboardError(.unavailable, "the leader has lost its quorum")
@@ -21,7 +21,9 @@ extension Engine {
         }
         if write.chosen != nil, looksUpChosenJobs(of: &write) { return }
         throttleNewWork(for: &write.call.command)
-        if case .claimNext(let want) = write.call.command, admitClaim(write, want, waited: waited) { return }
+        if case .claimNext(let want) = write.call.command, admitClaim(write, want, waited: waited, expectsJob: expectsJob) {
+            return
+        }
         if write.call.command.isExchange { return takeExchange(write) }
         if case .workflow = write.call.command { fitConversationToRoom(&write.call.command) }
         let facts = write.call.command.facts
@@ -30,6 +32,7 @@ extension Engine {
         // A write that would change nothing is answered like a read and costs no log entry.
         switch state.machine.precheck(write.call) {
         case .effect: break
+        case .none(.claimed) where expectsJob: break
         case .none(.refused(let error)) where error.code == .notFound && looksUpJobs(of: write): return
         case .none(let outcome): return answerNoOp(write, outcome)
         case .answered: return answerAgain(write)

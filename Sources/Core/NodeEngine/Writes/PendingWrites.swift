@@ -53,6 +53,8 @@ struct PendingWrites: Sendable {
         }
     }
 
+    mutating func takeUnseen() -> ArraySlice<Write> { batches.takeUnseen() }
+
     // MARK: Proposed
 
     /// The size of all commands that wait to be proposed or committed.
