@@ -23,7 +23,7 @@ import WireFormat
         let posted = keys(of: NewJob("n"), PostOptions.Values()).union(extras).subtracting(setByBoard)
         #expect(posted == Set(JobField.inputs.map(\.key)))
         // `duplicate` and `warnings` belong to the response.
-        let stored = keys(of: job, RareFields.Values()).union(extras).union(["duplicate", "warnings"]).subtracting([
+        let stored = keys(of: job, RareFields.Values()).union(extras).union(["duplicate", "warnings", "step_changes"]).subtracting([
             "max_delay_ms", "inherit",
         ])
         #expect(stored == Set(JobField.outputs.map(\.key)))
@@ -74,8 +74,8 @@ import WireFormat
             try await fillTheFieldsOfFormatFive(&interfaces)
             try await fillTheAttemptFields(&interfaces)
             try await fillTheTenantFields(&interfaces)
-            // The mark needs a loss, which Tests/FlowTests/test_lost_ranges.py makes. WorkflowRouteTests has the other two.
-            let elsewhere = ["may_be_outdated", "steps_version", "warnings"]
+            // The mark needs a loss, which Tests/FlowTests/test_lost_ranges.py makes. The gateway's tests have the rest.
+            let elsewhere = ["may_be_outdated", "steps_version", "warnings", "step_changes"]
             #expect(interfaces.keysWithValues == Set(JobField.outputs.map(\.key)).subtracting(elsewhere))
         } catch {
             Issue.record(error)

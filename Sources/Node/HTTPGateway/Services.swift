@@ -15,6 +15,7 @@ final class Services: Sendable {
         let facts = NodeFacts()
         let cluster = ClusterView()
         let recent = RecentHour()
+        let sentSteps = SentSteps()
         let meters: GatewayMeters
         let unsent: UnsentAnswers
         let settings: GatewaySettings

@@ -133,6 +133,9 @@ extension JobField {
             "steps", .object([JobStep].jsonSchema), "In order. Only claims and reads of one job have them.",
             get: .inExtras { $0.steps.unlessEmpty.map { .json($0.jsonText) } }),
         JobField(
+            "step_changes", .object(StepChanges.jsonSchema), "Only with Jobboard-Steps-Cache: steps may then lack some.",
+            get: .inExtras { _ in nil }),
+        JobField(
             "signals", .object([JobSignal].jsonSchema), "The signals that no wait has taken yet.",
             get: .inExtras { $0.signals.unlessEmpty.map { .json($0.jsonText) } }),
         JobField(

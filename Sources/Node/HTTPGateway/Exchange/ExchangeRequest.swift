@@ -75,8 +75,8 @@ struct ExchangeRequest {
     }
 
     /// The response's body. `outcomes`: one for each command.
-    func answer(_ outcomes: [Outcome]) -> [UInt8] {
-        var writer = OutcomeWriter(for: outcomes)
+    func answer(_ outcomes: [Outcome], cache: SentSteps.Cache? = nil) -> [UInt8] {
+        var writer = OutcomeWriter(for: outcomes, cache: cache)
         var next = 0
         writer.list(#"{"outcomes":["#, count: operations.count) { writer, index in
             switch operations[index] {

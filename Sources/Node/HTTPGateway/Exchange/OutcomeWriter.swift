@@ -5,16 +5,19 @@ import WireFormat
 /// Writes the outcomes of an exchange, claimed jobs and minimal answers straight to bytes. `Schemas.outcome` describes them.
 struct OutcomeWriter {
     private var json: JSONWriter
+    /// Of the worker that gets the claimed jobs.
+    var cache: SentSteps.Cache?
 
     var bytes: [UInt8] { json.bytes }
 
     init(capacity: Int = 224) { json = JSONWriter(keepsLineBreaks: true, capacity: capacity) }
 
     /// With room for these outcomes, since growing copies all that was written.
-    init(for outcomes: [Outcome]) {
+    init(for outcomes: [Outcome], cache: SentSteps.Cache?) {
         var capacity = 992 + 128 * outcomes.count
         for case .claimed(let jobs) in outcomes { capacity = jobs.indices.reduce(capacity) { $0 + 680 + jobs[$1].details.count } }
         self.init(capacity: capacity)
+        self.cache = cache
     }
 
     /// An object with one array. `start`: its text up to the first item.
@@ -43,7 +46,18 @@ struct OutcomeWriter {
         }
     }
 
-    mutating func write(claimed jobs: [Job]) { list(#"{"jobs":["#, count: jobs.count) { $0.write(jobs[$1]) } }
+    mutating func write(claimed jobs: [Job]) { list(#"{"jobs":["#, count: jobs.count) { $0.write(forWorker: jobs[$1]) } }
+
+    mutating func write(forWorker job: Job) {
+        guard job.extras != nil, let cache else { return write(job) }
+        var shortened = job
+        guard let changes = cache.shorten(&shortened) else { return write(job) }
+        write(shortened)
+        json.reopenObject()
+        add(#","step_changes":"#)
+        json.write(changes)
+        add("}")
+    }
 
     mutating func write(_ problem: Problem) {
         add(#"{"error":"#)

@@ -46,6 +46,10 @@ final class RouteRequest: Sendable {
         return version >= 3 ? .attempts : version == 2 ? .races : .steps
     }
 
+    func stepsCache(_ services: Services, wantsAll: Bool = false) -> SentSteps.Cache? {
+        head[.stepsCache].map { services.sentSteps.cache($0, wantsAll: wantsAll) }
+    }
+
     /// Quotes around a header field's value, as in a structured field, don't belong to it.
     static func unquoted(_ text: String) -> String {
         text.utf8.count >= 2 && text.hasPrefix("\"") && text.hasSuffix("\"") ? String(text.dropFirst().dropLast()) : text

@@ -26,7 +26,7 @@ extension RouteTable {
         },
         Route(
             method: .POST, path: "/v1/boards/{board}/claim", operation: "claimNext", access: .node,
-            summary: "Claims the next jobs, and optionally waits if there are none.", headers: stepSupport,
+            summary: "Claims the next jobs, and optionally waits if there are none.", headers: stepSupport + [stepsCache],
             body: Schemas.claimNext,
             answers: [.json("The claimed jobs; empty if none became available in time.", Answers.jobs)],
             refusals: ["session_expired", "unavailable"], waits: true, handler: claimNext),
@@ -84,6 +84,6 @@ extension RouteTable {
         fields.want.board = request.board
         _ = try fields.command()
         let jobs = try await services.client.claimNext(fields.want, wait: request.wait(request.body.number("wait_ms")))
-        return claimed(jobs, services)
+        return claimed(jobs, request, services)
     }
 }

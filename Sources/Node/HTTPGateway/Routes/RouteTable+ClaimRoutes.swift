@@ -8,14 +8,14 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/claim", operation: "claimFromBoards", access: .node,
             summary: "Claims jobs from any of several boards, and optionally waits if there are none.",
-            headers: stepSupport, body: Schemas.claimFromBoards,
+            headers: stepSupport + [stepsCache], body: Schemas.claimFromBoards,
             answers: [.json("The claimed jobs; empty if none became available in time.", Answers.jobs)],
             refusals: ["session_expired", "unavailable"], waits: true, noKeyBecause: "it makes several writes"
         ) { request, services in
             let claim = try MultiBoardClaim(request.reader(services).fields(of: .claimNext, in: request.body))
             try services.checkWork(on: claim.boardNames, as: request.who)
             let wait = request.wait(request.body.number("wait_ms"))
-            return claimed(try await claim.run(services.client, wait: wait), services)
+            return claimed(try await claim.run(services.client, wait: wait), request, services)
         },
         Route(
             method: .POST, path: "/v1/finish", operation: "finishJobs", access: .node,
@@ -35,8 +35,8 @@ extension RouteTable {
     }
 
     /// The answer to a claim.
-    static func claimed(_ jobs: [Job], _ services: Services) -> RouteResponse {
-        var writer = OutcomeWriter(for: [.claimed(jobs)])
+    static func claimed(_ jobs: [Job], _ request: RouteRequest, _ services: Services) -> RouteResponse {
+        var writer = OutcomeWriter(for: [.claimed(jobs)], cache: request.stepsCache(services))
         writer.write(claimed: jobs)
         var response = RouteResponse(body: .bytes(writer.bytes))
         response.abandonIfUnsent(jobs, services.client)

@@ -12,7 +12,7 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/exchange", operation: "exchange", access: .node,
             summary: "Posts, claims, extends and ends many jobs in order. Each operation has its own outcome.",
-            headers: stepSupport + [keepRefusals], body: Schemas.exchange(of: Schemas.anyOperation), readsBody: true,
+            headers: stepSupport + [stepsCache, keepRefusals], body: Schemas.exchange(of: Schemas.anyOperation), readsBody: true,
             answers: [.json("The outcomes, even if some operations were malformed or refused.", Schemas.outcomes)],
             refusals: ["session_expired", "unsupported", "unavailable"], handler: exchange),
         Route(
@@ -50,7 +50,7 @@ extension RouteTable {
                 outcomes = try await client.leading.exchange(exchange.commands, isRepeated: true)
             }
         }
-        var response = RouteResponse(body: .bytes(exchange.answer(outcomes)))
+        var response = RouteResponse(body: .bytes(exchange.answer(outcomes, cache: request.stepsCache(services))))
         // With a number, a client that has disconnected can ask again.
         if exchange.number == nil { response.abandonIfUnsent(outcomes.flatMap(\.claimedJobs), client) }
         return response

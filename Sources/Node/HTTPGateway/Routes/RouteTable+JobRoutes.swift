@@ -51,7 +51,8 @@ extension RouteTable {
             handler: list),
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}", operation: "getJob", access: .node, summary: "Shows a job.",
-            query: reading + [waiting], answers: jobAnswers, refusals: ["not_found", "unavailable"], waits: true
+            query: reading + [waiting], headers: [stepsCache], answers: jobAnswers, refusals: ["not_found", "unavailable"],
+            waits: true
         ) { request, services in try await show(request, services, on: request.board) },
         Route(
             method: .GET, path: "/v1/jobs/{id}", operation: "findJob", access: .node, summary: "Finds a job on any board.",
@@ -151,6 +152,11 @@ extension RouteTable {
             } else {
                 job = try await near.job(job.id, board: job.board, consistency: .stale)
             }
+        }
+        if board != nil, let cache = request.stepsCache(services, wantsAll: true) {
+            var writer = OutcomeWriter(for: [], cache: cache)
+            writer.write(forWorker: job)
+            return RouteResponse(body: .bytes(writer.bytes), read: read)
         }
         var response = RouteResponse.json(job, read: read)
         response.hasTag = true

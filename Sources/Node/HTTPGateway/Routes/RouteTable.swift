@@ -31,6 +31,11 @@ enum RouteTable {
                 + "3 if it also knows attempts and holds. Default: 1."),
     ]
 
+    static let stepsCache = Parameter(
+        "Jobboard-Steps-Cache", .text(bytes: 1...64),
+        "A random id of the worker's cache of steps. A claim may then lack the steps that the node has sent to it before; "
+            + "see step_changes. A read has them all.")
+
     static let idempotencyKey = Parameter(
         "Idempotency-Key", Schemas.idempotencyKey,
         "A unique key for this request. For a day, a retry with the same key has no effect and gets the same response.")

@@ -6,7 +6,7 @@ struct RequestHead: Sendable {
     enum Field: UInt32, Sendable {
         case host, accept, authorization, cookie, expect, origin, traceparent, upgrade, cluster, contentEncoding, contentLength
         case contentType, fetchSite, idempotencyKey, ifNoneMatch, lastEventID, requestID, transferEncoding, prefer, steps
-        case stepsVersion, keepRefusals, userAgent
+        case stepsVersion, stepsCache, keepRefusals, userAgent
 
         private static let names: [String: Field] = [
             "host": .host, "accept": .accept, "authorization": .authorization, "cookie": .cookie, "expect": .expect,
@@ -15,7 +15,7 @@ struct RequestHead: Sendable {
             "sec-fetch-site": .fetchSite, "idempotency-key": .idempotencyKey, "if-none-match": .ifNoneMatch,
             "last-event-id": .lastEventID, "x-request-id": .requestID, "transfer-encoding": .transferEncoding, "prefer": .prefer,
             "jobboard-steps": .steps, "jobboard-steps-version": .stepsVersion, "jobboard-keep-refusals": .keepRefusals,
-            "user-agent": .userAgent,
+            "jobboard-steps-cache": .stepsCache, "user-agent": .userAgent,
         ]
         private static let byLength: [[(name: [UInt8], field: Field)]] = (0..<32).map { length in
             names.filter { $0.key.utf8.count == length }.map { (Array($0.key.utf8), $0.value) }

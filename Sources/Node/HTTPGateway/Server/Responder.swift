@@ -214,7 +214,7 @@ final class Responder: Sendable {
                     "Access-Control-Allow-Headers",
                     "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id, "
                         + "Jobboard-Cluster, Jobboard-Steps, Jobboard-Steps-Version, traceparent, tracestate, Prefer, "
-                        + "Jobboard-Keep-Refusals"
+                        + "Jobboard-Keep-Refusals, Jobboard-Steps-Cache"
                 ),
                 ("Access-Control-Max-Age", "600"),
             ], body: .bytes([]))

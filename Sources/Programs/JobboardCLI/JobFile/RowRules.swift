@@ -15,7 +15,7 @@ struct RowRules: Sendable {
     /// Without the keys that users' rows may well have as data.
     private static let knownKeys = Set(JobField.all.map(\.key)).subtracting([
         "steps_version", "overcome_failures", "lost_signals", "warnings", "may_be_outdated", "claimed_on", "strict", "held",
-        "inherit", "group_inherited", "superseded",
+        "inherit", "group_inherited", "superseded", "step_changes",
     ])
     private static let jobWords = Set(knownKeys.union(optionKeys).map(letters))
     /// The options whose names an export may have for its own columns.
