@@ -101,4 +101,16 @@ import Testing
         }
         #expect(refused > 50)
     }
+
+    /// The parser finds a missing name by reflection, at each start and whichever command is run.
+    @Test func `every command states its name`() {
+        var rest: [any ParsableCommand.Type] = [RootCommand.self]
+        while let command = rest.popLast() {
+            let configuration: CommandConfiguration = command.configuration
+            let name: String? = configuration.commandName
+            let abstract: String = configuration.abstract
+            #expect(name != nil, "\(abstract)")
+            rest.append(contentsOf: configuration.subcommands)
+        }
+    }
 }

@@ -17,7 +17,7 @@ struct GroupCommand: AsyncParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List the groups that have jobs or are paused, or the policies.",
+            commandName: "list", abstract: "List the groups that have jobs or are paused, or the policies.",
             discussion: """
                 LIMITED says why a group can't start a job now.
 
@@ -55,7 +55,7 @@ struct GroupCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show a group with the policy that applies to it, or the policy of a pattern.",
+            commandName: "show", abstract: "Show a group with the policy that applies to it, or the policy of a pattern.",
             discussion: """
                 Example:
                   jobboard group show customer:7
@@ -84,7 +84,7 @@ struct GroupCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Delete a policy. Jobs are not affected.",
+            commandName: "delete", abstract: "Delete a policy. Jobs are not affected.",
             discussion: """
                 Asks for confirmation. Its groups get the next best matching policy, or no limits.
 
@@ -117,7 +117,7 @@ struct GroupCommand: AsyncParsableCommand {
 
     struct Pause: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Stop the claims of one group.",
+            commandName: "pause", abstract: "Stop the claims of one group.",
             discussion: """
                 Posts and running jobs go on, and the group keeps its limits. A second pause replaces the first.
 
@@ -158,7 +158,7 @@ struct GroupCommand: AsyncParsableCommand {
 
     struct Resume: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "End the pause of a group.",
+            commandName: "resume", abstract: "End the pause of a group.",
             discussion: """
                 Example:
                   jobboard group resume endpoint:7

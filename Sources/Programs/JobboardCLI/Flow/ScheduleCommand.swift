@@ -15,13 +15,17 @@ struct ScheduleCommand: AsyncParsableCommand {
         var schedule: String
     }
 
-    private static func configuration(_ abstract: String, _ note: String = "", example: String) -> CommandConfiguration {
+    private static func configuration(
+        _ name: String, _ abstract: String, _ note: String = "", example: String
+    ) -> CommandConfiguration {
         let paragraphs = [note, "Example:\n  jobboard schedule \(example)", "Manual: Docs/Flow.md#schedules"]
-        return CommandConfiguration(abstract: abstract, discussion: paragraphs.filter { !$0.isEmpty }.joined(separator: "\n\n"))
+        return CommandConfiguration(
+            commandName: name, abstract: abstract, discussion: paragraphs.filter { !$0.isEmpty }.joined(separator: "\n\n"))
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration = ScheduleCommand.configuration("List a board's schedules.", example: "list --board reports")
+        static let configuration = ScheduleCommand.configuration(
+            "list", "List a board's schedules.", example: "list --board reports")
 
         @OptionGroup var options: FlowOptions
 
@@ -41,7 +45,8 @@ struct ScheduleCommand: AsyncParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = ScheduleCommand.configuration(
-            "Show a schedule and what it has done.", "'jobboard list schedule=NAME' lists its jobs.", example: "show nightly")
+            "show", "Show a schedule and what it has done.", "'jobboard list schedule=NAME' lists its jobs.",
+            example: "show nightly")
 
         @OptionGroup var name: Name
         @OptionGroup var options: FlowOptions
@@ -53,7 +58,7 @@ struct ScheduleCommand: AsyncParsableCommand {
 
     struct Next: AsyncParsableCommand {
         static let configuration = ScheduleCommand.configuration(
-            "List the next times of a schedule.", example: "next nightly -n 10")
+            "next", "List the next times of a schedule.", example: "next nightly -n 10")
 
         @OptionGroup var name: Name
 
@@ -77,7 +82,7 @@ struct ScheduleCommand: AsyncParsableCommand {
 
     struct Pause: AsyncParsableCommand {
         static let configuration = ScheduleCommand.configuration(
-            "Stop a schedule until it is resumed.", "The runs in between are not caught up.", example: "pause nightly")
+            "pause", "Stop a schedule until it is resumed.", "The runs in between are not caught up.", example: "pause nightly")
 
         @OptionGroup var name: Name
         @OptionGroup var options: FlowChangeOptions
@@ -92,7 +97,7 @@ struct ScheduleCommand: AsyncParsableCommand {
 
     struct Resume: AsyncParsableCommand {
         static let configuration = ScheduleCommand.configuration(
-            "Resume a schedule with its next time.", example: "resume nightly")
+            "resume", "Resume a schedule with its next time.", example: "resume nightly")
 
         @OptionGroup var name: Name
         @OptionGroup var options: FlowChangeOptions
@@ -107,7 +112,7 @@ struct ScheduleCommand: AsyncParsableCommand {
 
     struct Run: AsyncParsableCommand {
         static let configuration = ScheduleCommand.configuration(
-            "Post a schedule's job now.", "It works while the schedule is paused. Its overlap rule applies.",
+            "run", "Post a schedule's job now.", "It works while the schedule is paused. Its overlap rule applies.",
             example: "run nightly")
 
         @OptionGroup var name: Name
@@ -122,7 +127,8 @@ struct ScheduleCommand: AsyncParsableCommand {
 
     struct Delete: AsyncParsableCommand {
         static let configuration = ScheduleCommand.configuration(
-            "Delete a schedule.", "Asks for confirmation. The jobs that it has posted stay.", example: "delete nightly --yes")
+            "delete", "Delete a schedule.", "Asks for confirmation. The jobs that it has posted stay.",
+            example: "delete nightly --yes")
 
         @OptionGroup var name: Name
         @OptionGroup var options: FlowChangeOptions

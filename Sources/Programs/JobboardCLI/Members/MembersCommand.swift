@@ -18,7 +18,7 @@ struct MembersCommand: AsyncParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Add nodes. They become voters when they have caught up.",
+            commandName: "add", abstract: "Add nodes. They become voters when they have caught up.",
             discussion: """
                 First add the nodes to every node's cluster file, send SIGHUP to the running nodes, and start the new ones with \
                 empty data folders. The command waits up to 10 minutes for that, or for --timeout if you give it.
@@ -41,7 +41,7 @@ struct MembersCommand: AsyncParsableCommand {
 
     struct Replace: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Replace a node, running or dead, with a new one that has a different id.",
+            commandName: "replace", abstract: "Replace a node, running or dead, with a new one that has a different id.",
             discussion: """
                 Prepare the new node as for 'jobboard members add'. With --timeout, the command waits that long for it. A node \
                 that only gets a new disk or address can keep its id, and needs no change of members.
@@ -74,7 +74,7 @@ struct MembersCommand: AsyncParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Remove nodes, running or dead. Their ids can't be used again.",
+            commandName: "remove", abstract: "Remove nodes, running or dead. Their ids can't be used again.",
             discussion: """
                 Removed nodes exit with code 2 and keep their data folders. Afterwards delete them from the cluster files, and \
                 send SIGHUP to the others.
@@ -97,7 +97,7 @@ struct MembersCommand: AsyncParsableCommand {
 
     struct Cancel: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Cancel a change whose new nodes are still catching up.",
+            commandName: "cancel", abstract: "Cancel a change whose new nodes are still catching up.",
             discussion: """
                 The new nodes are removed, so another attempt needs new ids.
 
