@@ -27,7 +27,10 @@ package struct CommandDescription: Decodable {
         /// The variable of the environment that gives its value when it is not typed. It is a part of the help, because the
         /// parser keeps nothing else about an option.
         package var variable: String? {
-            abstract?.firstMatch(of: /\[env: ([A-Z_]+)\]$/).map { String($0.1) }
+            // A regular expression takes 2 ms to build, which each step of a script would pay.
+            guard let abstract, abstract.hasSuffix("]"), let start = abstract.lastIndex(of: "[") else { return nil }
+            let note: Substring = abstract[start...].dropLast()
+            return note.hasPrefix("[env: ") ? String(note.dropFirst("[env: ".count)) : nil
         }
     }
 
