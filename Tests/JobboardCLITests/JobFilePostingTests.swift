@@ -11,12 +11,17 @@ import Testing
     /// Answers each post with the next of its errors; nil accepts the post.
     private final class Answers: Sendable {
         private let errors: Mutex<[JobboardError?]>
+        private let posts = Mutex<[String?]>([])
+
+        /// The board of each post.
+        var boards: [String?] { posts.withLock { $0 } }
 
         init(_ errors: [JobboardError?]) {
             self.errors = Mutex(errors)
         }
 
-        func next() throws -> [PostedJob] {
+        func next(on board: String? = nil) throws -> [PostedJob] {
+            posts.withLock { $0.append(board) }
             let error = errors.withLock { errors -> JobboardError? in errors.isEmpty ? nil : errors.removeFirst() }
             if let error { throw error }
             return []
@@ -52,6 +57,21 @@ import Testing
         #expect(failure.status == .unavailable)
         #expect(failure.message.contains("all lines before line 3 are posted; continue from line 3"))
         #expect(result.refused == "{\"name\":\"j2\"}\n")
+    }
+
+    @Test(arguments: [false, true])
+    func `rows of several boards share a post if one board overrides theirs`(overrides: Bool) async throws {
+        let path = FileManager.default.temporaryDirectory.appending(path: "jobboard-jobs-\(UUID())").path
+        let lines: [String] = ["a", "b", "a"].map { "{\"name\":\"j\",\"board\":\"\($0)\"}\n" }
+        try Data(lines.joined().utf8).write(to: URL(filePath: path))
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        let answers = Answers([])
+        var posting = JobFilePosting(
+            path: path, batchSize: 4, send: { _, board in try answers.next(on: board) }, refused: nil, printer: nil)
+        posting.overridesBoard = overrides
+        try await posting.run()
+        let expected: [String?] = overrides ? [nil] : ["a", "b", "a"]
+        #expect(answers.boards == expected)
     }
 
     @Test func `a batch stays in doubt when a later attempt is not applied`() async throws {

@@ -156,9 +156,10 @@ struct PostCommand: AsyncParsableCommand {
                 let overridesBoard = BoardOptions.isGiven
                 let defaults = try await hasJobOptions ? JobDefaults(template: withDependencies(job, client)) : nil
                 var posting = JobFilePosting(
-                    path: from, batchSize: batch, send: { try await client.post($0, board: overridesBoard ? nil : $1) },
+                    path: from, batchSize: batch, send: { try await client.post($0, board: $1) },
                     refused: refused, printer: printer, encoding: encoding.flatMap(TextDecoder.Encoding.init) ?? .utf8,
                     rules: RowRules(name: name, isAllDetails: asDetails, defaults: defaults), skipped: skip)
+                posting.overridesBoard = overridesBoard
                 posting.rules.allowsOptions = asOptions || onConflict != nil || keyUntil != nil
                 posting.rules.knowsConflicts = onConflict != nil
                 posting.listing = ListingCopy(

@@ -27,7 +27,7 @@ struct JobFilePosting {
 
     let path: String
     let batchSize: Int
-    /// Posts jobs, all or none. The board is the one that the file names.
+    /// Posts jobs, all or none. The board is the one that the file names; nil for the client's.
     let send: @Sendable ([NewJob], _ board: String?) async throws -> [PostedJob]
     /// The file for refused jobs; nil to stop at the first one.
     let refused: RefusedLines?
@@ -39,6 +39,8 @@ struct JobFilePosting {
     var skipped = 0
     /// Copies the jobs that have a state.
     var listing: ListingCopy?
+    /// All jobs go to the client's board.
+    var overridesBoard = false
 
     func run() async throws {
         var reader = try JobFileReader(path, encoding: encoding, rules: rules, skipsBad: refused != nil)
@@ -110,7 +112,8 @@ struct JobFilePosting {
         return batch
     }
 
-    /// A post is for one board, so each run of jobs with the same board is a post of its own.
+    /// A post is for one board, so each run of jobs with the same board is a post of its own. They go in turn, since no
+    /// job may be posted after one that is refused.
     private func post(_ batch: [Item]) async throws -> Posted {
         var posted = Posted()
         var run = [(item: Item, filed: FiledJob)]()
@@ -122,7 +125,7 @@ struct JobFilePosting {
             switch item.job {
             case .failure(let error): posted.refusals.append((item, "\(error)"))
             case .success(let filed):
-                if let last = run.last, last.filed.board != filed.board {
+                if !overridesBoard, let last = run.last, last.filed.board != filed.board {
                     try await post(run[...], &posted)
                     run = []
                 }
@@ -140,7 +143,8 @@ struct JobFilePosting {
     private func post(_ jobs: ArraySlice<(item: Item, filed: FiledJob)>, _ posted: inout Posted) async throws {
         guard posted.stop == nil, let first = jobs.first, let last = jobs.last?.item else { return }
         do {
-            let answers = try await repeating { try await send(jobs.map(\.filed.job), first.filed.board) }
+            let board: String? = overridesBoard ? nil : first.filed.board
+            let answers = try await repeating { try await send(jobs.map(\.filed.job), board) }
             for ((item, filed), answer) in zip(jobs, answers) {
                 posted.remarks += Self.remarks(about: filed, answer.job).map(\.rawValue)
                 if answer.duplicate, filed.mayMeetOtherWork, Self.differ(filed.job, answer.job) {
