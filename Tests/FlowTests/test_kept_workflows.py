@@ -149,6 +149,19 @@ def test_an_interrupted_copy_is_finished_by_the_next(pair: tuple[Flowing, Flowin
     assert essence(new, "resumed") == essence(old, "resumed")
 
 
+def test_independent_workflows_are_copied_together_and_keep_their_order(pair: tuple[Flowing, Flowing]) -> None:
+    old, new = pair
+    jobs = [old.call("jobs", {"name": "order"}, "together")["uuid"] for _ in range(10)]
+    for job in jobs:
+        run(old, job, [{"name": "charge", "value": job}, {"name": "ok", "kind": "signal"}], "ok", board="together")
+    start = new.position()
+    copy_board(old, new, "together")
+    assert essence(new, "together") == essence(old, "together")
+    assert [job["uuid"] for job in new.ask("list", "--board", "together")] == jobs
+    # All are posted before the first is claimed.
+    assert [event["uuid"] for event in new.events("together", start)][: len(jobs)] == jobs
+
+
 def copying(old: Flowing, board: str, way: str = "copy") -> tuple[list[str], str]:
     """A command that copies the board, and its input."""
     if way == "copy":

@@ -9,6 +9,8 @@ struct BoardCopy {
     /// Well below the limits of a post.
     private static let batchJobs = 500
     private static let batchBytes = 1 << 20
+    /// How many copies get their steps at the same time.
+    private static let batchWorkflows = 64
 
     let board: String
     let plan: CopyPlan
@@ -121,7 +123,7 @@ struct BoardCopy {
     private func writeSteps(to target: JobboardClient) async throws -> (answers: [PostedJob], conflicts: Int) {
         var answers: [PostedJob] = []
         if !claims { try await setup?.applyBeforeJobs(to: target) }
-        for step in resumed { try await writer.write(step.steps, to: step.job.id, trash: (step.isTrashed, step.reason)) }
+        for step in resumed { try await finish(step) }
         for job in plan.replaced {
             try await trash(job.id, because: nil, in: target)
             try await target.purge(job.id, board: board)
@@ -132,8 +134,7 @@ struct BoardCopy {
         while let first = rest.first {
             var bytes = 0
             let batch = rest.prefix(size).prefix { step in
-                // Later jobs may depend on the children that its steps post.
-                defer { bytes += step.steps == nil ? step.job.textBytes : Self.batchBytes }
+                defer { bytes += Self.weight(of: step) }
                 return bytes < Self.batchBytes && step.isComplete == first.isComplete
             }
             do throws(JobboardError) {
@@ -160,14 +161,29 @@ struct BoardCopy {
                     group.addTask { try await writer.complete(step.job.id, result: step.result) }
                 }
             }
-            if let last = batch.last, last.steps != nil, !conflicts.contains(last.job.id) {
-                try await writer.write(last.steps, to: last.job.id, trash: (last.isTrashed, last.reason))
+            let workflows: [CopyPlan.Step] = batch.filter { $0.steps != nil && !conflicts.contains($0.job.id) }
+            try await withThrowingDiscardingTaskGroup { group in
+                for step in workflows where !step.affectsLaterJobs { group.addTask { try await finish(step) } }
             }
+            for step in workflows where step.affectsLaterJobs { try await finish(step) }
             rest = rest.dropFirst(batch.count)
         }
         try await finishDependencies(of: plan.steps.filter { !conflicts.contains($0.job.id) }, in: target)
         try await setup?.applyAfterJobs(to: target)
         return (answers, conflicts.count)
+    }
+
+    /// How much of `batchBytes` a job takes up.
+    private static func weight(of step: CopyPlan.Step) -> Int {
+        guard let copy = step.steps else { return step.job.textBytes }
+        if step.affectsLaterJobs { return batchBytes }
+        let values: Int = copy.steps.reduce(0) { (sum: Int, next: JobStep) -> Int in sum + next.value.count }
+        return step.job.textBytes + max(values, batchBytes / batchWorkflows)
+    }
+
+    /// Gives a posted copy its steps and signals.
+    private func finish(_ step: CopyPlan.Step) async throws {
+        try await writer.write(step.steps, to: step.job.id, trash: (step.isTrashed, step.reason))
     }
 
     /// `conflicts`: the jobs that were left out because of their keys.

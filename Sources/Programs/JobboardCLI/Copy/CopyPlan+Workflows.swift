@@ -1,6 +1,16 @@
 import BoardRules
 import CommandSupport
 
+extension CopyPlan.Step {
+    /// Whether its copy must have its steps before the next job is posted. Later jobs line up behind its children and may depend
+    /// on them, may wait for it to be trashed, or may have a request with the same id.
+    var affectsLaterJobs: Bool {
+        guard let copy = steps else { return false }
+        if isTrashed, isAwaited || job.onTrash != nil { return true }
+        return copy.steps.contains(where: { $0.child != nil }) || copy.allSignals.contains(where: { $0.request != nil })
+    }
+}
+
 extension CopyPlan {
     /// Throws if the plan would split a family, fire a hook, or need steps that no requests can bring about.
     /// - Parameter source: the jobs on the source's board and in its trash, with their steps.
