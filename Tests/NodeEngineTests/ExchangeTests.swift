@@ -239,9 +239,10 @@ import WireFormat
         var node = try LoneEngine()
         let parked = node.claim()
         try node.turn([parked])
-        // The post is applied, and the parked claim proposed, while the exchange is on its way.
+        try node.turn([node.write(Self.post(1) { $0.delayMilliseconds = 5 })])
+        // The delay ends, and the parked claim is proposed, while the exchange is on its way.
         node.diskIsStalled = true
-        try node.turn([node.write(Self.post(1))])
+        try node.tick()
         let exchange = node.write(.exchange([Self.post(2) { $0.delayMilliseconds = 5000 }, Self.next]))
         try node.turn([exchange])
         node.diskIsStalled = false

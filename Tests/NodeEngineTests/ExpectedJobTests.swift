@@ -70,6 +70,8 @@ import WireFormat
     @Test func `no claim is added while one in flight keeps a ready job from its worker`() throws {
         var node = try LoneEngine()
         try node.turn([node.post("slow"), node.post("fast")])
+        // The first claim by name builds the board's index.
+        try node.turn([node.claim("other", wait: 0)])
         node.diskIsStalled = true
         let waiting = [node.claim("slow"), node.claim("next")]
         try node.turn([node.claim("fast", count: 100)] + waiting + [node.post("next")])
