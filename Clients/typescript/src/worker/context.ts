@@ -181,9 +181,10 @@ export class Context implements Run {
 
   call<Result>(name: string, what: unknown, third?: unknown, fourth?: unknown): Promise<Result> {
     const plan = (): Children => {
-      const { detach, ...options } = ((what instanceof Task ? fourth : third) ?? {}) as JobOptions & ChildOptions;
+      const given = what instanceof Task ? fourth : third;
+      const { detach, ...options } = (given ?? {}) as JobOptions & ChildOptions;
       if (!(what instanceof Task)) checkKeys((third ?? {}) as object, ["detach"]);
-      const job = what instanceof Task ? what.job(third, options) : checkedJob(what);
+      const job = what instanceof Task ? what.job(third, given === undefined ? undefined : options) : checkedJob(what);
       return [(position) => (position === 0 ? name : undefined), [job], detach];
     };
     return this.#called(this.#execution.workflow.call(plan).then(([result]) => result as Result));

@@ -294,7 +294,8 @@ export class Workflow {
         throw error;
       } finally {
         if (this.#deferred.size > 0) for (const name of this.replay.takeReleased()) this.#deferred.get(name)?.();
-        for (const { message } of this.replay.planner.warnings.splice(0)) this.#host.warn(message);
+        const { warnings } = this.replay.planner;
+        if (warnings.length > 0) for (const { message } of warnings.splice(0)) this.#host.warn(message);
       }
     });
   }
@@ -327,6 +328,7 @@ export class Workflow {
   /** Like `#over`, once asynchronous schemas have accepted the new children. `jobs` has the child at each position, if any. */
   #overIfValid(plan: Plan, jobs: readonly (NewJob | undefined)[]): Promise<unknown> | undefined {
     const { steps } = this.replay.journal;
+    if (!jobs.some((job) => job?.check)) return this.#over(plan);
     const checks = plan.names.flatMap((name, index) => (steps.has(name) ? [] : (jobs[index]?.check ?? [])));
     return checks.length > 0 ? this.#checked(checks).then(() => this.#over(plan)) : this.#over(plan);
   }

@@ -43,7 +43,11 @@ export class Marks {
 
   /** The fingerprint of each digest. */
   readFingerprints(): Map<string, string> {
-    const marks = this.#steps.filter(({ name }) => name.startsWith(markName("calls", "")));
-    return new Map(marks.flatMap(({ value }) => Object.entries(value ?? {})));
+    const prefix = markName("calls", "");
+    const fingerprints = new Map<string, string>();
+    for (const { name, value } of this.#steps) {
+      if (name.startsWith(prefix)) for (const [digest, text] of Object.entries(value ?? {})) fingerprints.set(digest, text);
+    }
+    return fingerprints;
   }
 }

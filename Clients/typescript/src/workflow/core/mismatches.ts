@@ -99,8 +99,10 @@ export class Progress {
 
   #last(steps: readonly WireStep[]): WireStep | undefined {
     let last: WireStep | undefined;
+    let latest = -Infinity;
     for (const step of steps) {
-      if (!(last && Date.parse(last.started_on) > Date.parse(step.started_on))) last = step;
+      const start = Date.parse(step.started_on);
+      if (!(latest > start)) [last, latest] = [step, start];
     }
     return last;
   }

@@ -101,7 +101,9 @@ export class Planner {
     const positions = this.#matcher.positions(children, recorded);
     const growth = group ? this.#checkGroup(group, recorded, children, positions) : undefined;
     this.#checkChildren(recorded, children, positions);
-    return { ...this.#plan("children", (positions as number[]).map(nameAt) as string[], all, facts), growth };
+    const plan = this.#plan("children", (positions as number[]).map(nameAt) as string[], all, facts);
+    plan.growth = growth;
+    return plan;
   }
 
   first(given: string, all: readonly Member[], facts: Facts): Plan {
@@ -117,7 +119,9 @@ export class Planner {
       return all[index]?.kind === kind ? all[index] : { kind, isLike: () => true };
     });
     const names = Array.from(chosen.keys(), (place) => `${name}[${place}]`);
-    return { ...this.#plan("race", names, chosen, facts), indexes };
+    const plan = this.#plan("race", names, chosen, facts);
+    plan.indexes = indexes;
+    return plan;
   }
 
   /** The member that each step of a race belongs to. Once the job has passed the race, only the winner needs one. */

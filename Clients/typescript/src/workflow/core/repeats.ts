@@ -33,7 +33,7 @@ interface Series {
 
 export interface Choice {
   readonly name: string;
-  /** The recorded steps of a wait that can't be told from this one, and of the one that it has got, if any. */
+  /** If errors are unrecorded: the steps of a wait that can't be told from this one, and of the one that it has got, if any. */
   readonly twin?: WireStep | undefined;
   readonly own?: WireStep | undefined;
 }
@@ -83,9 +83,10 @@ export class Repeats {
   shouldYield(given: string, wanted: Wanted): boolean {
     const { unused } = this.#seriesOf(given);
     if (wanted.signal) {
-      const [first, ...others] = unused.filter(({ isRace, steps }) => !isRace && steps[0]?.signal === wanted.signal);
-      const isSame = ({ steps }: Entry) => wanted.isLike(steps[0] as WireStep);
-      const same = first && !isSame(first) && others.find(isSame);
+      const fits = ({ isRace, steps }: Entry) => !isRace && steps[0]?.signal === wanted.signal;
+      const isSame = (entry: Entry) => fits(entry) && wanted.isLike(entry.steps[0] as WireStep);
+      const first = unused.find(fits);
+      const same = first && !isSame(first) && unused.find(isSame);
       return Boolean(same && precedes(first, same)) || isRenamed(unused[0], first, wanted);
     }
     const isLike = ({ steps }: Entry) => steps.some((step) => step.kind === wanted.kind && wanted.isLike(step));
@@ -105,7 +106,7 @@ export class Repeats {
     const same = unused.find(isSame);
     const first = wanted.some((one) => one.signal) ? unused.find(fits) : undefined;
     // A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
-    let entry = same && !(first && precedes(first, same)) ? same : first;
+    let entry = same && !(first && first !== same && precedes(first, same)) ? same : first;
     const hasOldSignal = isAlone && !isRace && isRenamed(unused[0], first, wanted[0] as Wanted);
     const [next] = unused;
     const isChangedRace = isRace && next?.isRace && !fits(next) && (!entry || precedes(next, entry)) && !this.#isSkipped(next);
@@ -120,9 +121,11 @@ export class Repeats {
       entry = there;
       break;
     }
-    if (entry) unused.splice(unused.indexOf(entry), 1);
+    if (entry && entry === next) unused.shift();
+    else if (entry) unused.splice(unused.indexOf(entry), 1);
     series.previous = entry ?? previous;
     for (taken.add(number); taken.has(series.lowest); ) series.lowest++;
+    if (!this.#journal.lacksErrors) return { name: numbered(given, number) };
     const twin = (same && unused.find(isSame)) ?? (previous && isSame(previous) ? previous : undefined);
     return { name: numbered(given, number), twin: twin?.steps[0], own: entry?.steps[0] };
   }
@@ -145,10 +148,11 @@ export class Repeats {
     let series = this.#series.get(given);
     if (!series) {
       const numbers = [...new Set([1, ...(this.#numbers.get(given) ?? [])])].sort((a, b) => a - b);
-      const unused = numbers.flatMap((number) => {
+      const unused: Entry[] = [];
+      for (const number of numbers) {
         const entry = this.#recorded.get(numbered(given, number));
-        return entry ? [{ ...entry, number }] : [];
-      });
+        if (entry) unused.push({ number, isRace: entry.isRace, steps: entry.steps });
+      }
       series = { unused, taken: new Set(), lowest: 1 };
       this.#series.set(given, series);
     }
