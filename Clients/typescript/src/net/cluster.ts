@@ -47,6 +47,8 @@ export interface Request {
   /** `overloaded` means that its caller must slow down, so that is thrown at once, and not held against the node. */
   hasOwnRate?: boolean;
   claim?: ClaimRules;
+  /** The id of a worker's cache. The jobs in the answer may then lack the steps that this seems to have. */
+  stepsCache?: string | undefined;
   signal?: AbortSignal | undefined;
   /** Set by `send`: an attempt may have had an effect without an answer; and the last attempt's address. */
   wasRepeated?: boolean;
@@ -189,6 +191,7 @@ export class Cluster {
     if (token) headers.Authorization = `Bearer ${token}`;
     if (key !== undefined) headers["Idempotency-Key"] = key;
     if (request.keepsRefusals) headers["Jobboard-Keep-Refusals"] = "1";
+    if (request.stepsCache) headers["Jobboard-Steps-Cache"] = request.stepsCache;
     if (kind !== "survey" && this.pin.history) headers["Jobboard-Cluster"] = this.pin.history.text;
     const target = method === "GET" ? path + queryText({ ...request.query, wait_ms: wait || undefined }) : path;
     const body = typeof request.body === "function" ? request.body(wait, isCopy) : request.body;

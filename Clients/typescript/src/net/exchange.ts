@@ -27,6 +27,7 @@ export class Exchange {
   /** The members that are the same in each request. */
   readonly #defaults: string;
   readonly #isOfWorker: boolean;
+  readonly #stepsCache: string | undefined;
   readonly #numbering = new Numbering();
   readonly #inFlight = new Set<AbortController>();
   #queue: Operation[] = [];
@@ -36,7 +37,8 @@ export class Exchange {
   #answeredAt = 0;
   #abortReason: JobboardError | undefined;
 
-  constructor(cluster: Cluster, defaults: { board?: string; who?: string }) {
+  constructor(cluster: Cluster, defaults: { board?: string; who?: string }, stepsCache?: string) {
+    this.#stepsCache = stepsCache;
     this.#cluster = cluster;
     this.#defaults = JSON.stringify(defaults).slice(1, -1);
     this.#isOfWorker = defaults.who !== undefined;
@@ -133,7 +135,7 @@ export class Exchange {
 
   async #send(batch: Operation[]): Promise<void> {
     const controller = new AbortController();
-    const request: Request = { method: "POST", path: PATH, signal: controller.signal };
+    const request: Request = { method: "POST", path: PATH, signal: controller.signal, stepsCache: this.#stepsCache };
     const sent = performance.now();
     const end = this.#deadline(batch[0] as Operation);
     let callers = batch.length;

@@ -11,8 +11,8 @@ export const VALUE_BYTES = 1 << 20;
 export const SIGNAL_BYTES = 64 << 10;
 export const EMITTED_BYTES = 64 << 10;
 const MAX_DEPTH = 128;
-/** It may also match inside a string, which only costs time. Engines search five times as fast without `{16}`. */
-const LONG_INTEGER = new RegExp(`(?:^|[\\s:,[-])${"\\d".repeat(16)}`);
+/** From 9e15 on. It may also match inside a string, which only costs time. Engines search five times as fast without `{15}`. */
+const LONG_INTEGER = new RegExp(`(?:^|[\\s:,[-])(?:9|\\d\\d)${"\\d".repeat(15)}`);
 const HALF_PAIR = /\p{Cs}/u;
 const NUMBER = /-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 

@@ -1,15 +1,16 @@
 import { type Receiver, Repeat } from "../net/operation.js";
-import type { WireOutcome } from "../net/wire.js";
+import type { WireJob, WireOutcome } from "../net/wire.js";
 import type { Rules } from "../rules.js";
 import { hasCode, isLoss, JobboardError } from "../values/error.js";
 import { encode } from "../values/json.js";
 import { messageOf, shown } from "../values/text.js";
+import { onAbort } from "../values/waiting.js";
 import { type ClaimedJob, UNKNOWN_DELAY } from "../workflow/core/claimed-job.js";
 import type { Journal } from "../workflow/core/journal.js";
 import { type NewStep, newStep, recordMembers } from "../workflow/core/steps.js";
 import { missingMark } from "../workflow/core/unrecorded-errors.js";
 import type { Host } from "../workflow/host.js";
-import { type Action, Work } from "./core/actions.js";
+import { type Action, type ClaimRequest, Work } from "./core/actions.js";
 import type { WorkerCore } from "./core/core.js";
 import { abandon, type Consume, type Ending, operation, operationOf } from "./endings.js";
 import { Execution } from "./execution.js";
@@ -19,12 +20,17 @@ import type { Observer, Surroundings } from "./observer.js";
 import type { Outlet } from "./outlet.js";
 import { type Emitted, OutputBuffer } from "./output-buffer.js";
 import type { Session } from "./session.js";
+import type { StepCache } from "./step-cache.js";
 import type { WindUps } from "./wind-ups.js";
+
+/** Keeps a job whose steps can't be read from circling. */
+const UNREAD_DELAY = 1000;
 
 /** What an assignment needs of its worker. */
 export interface WorkerCallbacks extends Surroundings {
   readonly windUps: WindUps;
   readonly outlet: Outlet;
+  readonly stepCache: StepCache;
   readonly tasks: ReadonlyMap<string, Rules>;
   /** Logs an error, unless one with this topic has been logged. */
   complainOnce(topic: string, message: string): void;
@@ -38,6 +44,7 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   readonly #worker: WorkerCallbacks;
   readonly #ledger: Ledger;
   #execution: Execution | undefined;
+  #reading: AbortController | undefined;
   #onFinish: (() => void) | undefined;
   #journal: Journal | undefined;
   /** Why the job may have been cancelled without an ending of ours, and whether the cluster has been told of the run's end. */
@@ -48,8 +55,8 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
 
   constructor(worker: WorkerCallbacks, { ledger, isLive }: Session, job: ClaimedJob) {
     super(job, job.gone === true || !isLive || !ledger.admits(job.fence));
-    const outcomeStart = startOfOutcomeStep(job);
-    this.outcomeAge = outcomeStart === undefined ? undefined : Date.now() - Date.parse(outcomeStart);
+    this.lacksSteps = !worker.stepCache.complete(job);
+    this.outcomeAge = outcomeAgeOf(job);
     this.#worker = worker;
     this.#ledger = ledger;
     if (!this.isVoid) ledger.claims.set(job.fence, this);
@@ -62,6 +69,33 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
 
   // The core's actions
 
+  /** It never rejects. A stop or the loss of the claim interrupts it. */
+  async read(claim: ClaimRequest, stopping: AbortSignal): Promise<void> {
+    const { link, stepCache } = this.#worker;
+    const { job } = this;
+    this.#reading = new AbortController();
+    const { signal } = this.#reading;
+    const stopListening = onAbort(stopping, () => this.#reading?.abort());
+    let delay: number | undefined;
+    try {
+      const path = `/v1/boards/${job.board}/jobs/${job.uuid}`;
+      const read = await link.cluster.send<WireJob>({ method: "GET", path, signal, stepsCache: stepCache.id });
+      if (read.state !== "CLAIMED" || read.fence !== job.fence) this.lose("it was cancelled, released or ran too long");
+      else if (!stepCache.complete(read)) throw new Error("they don't match their checks");
+      Object.assign(job, { steps: read.steps, signals: read.signals });
+      this.outcomeAge = outcomeAgeOf(job);
+    } catch (error) {
+      if (hasCode(error, "not_found")) this.lose(messageOf(error));
+      if (!signal.aborted) {
+        this.#warn(`goes back to the board, since its steps can't be read: ${messageOf(error)}`);
+        delay = UNREAD_DELAY;
+      }
+    }
+    stopListening();
+    if (signal.aborted || delay) this.finished(abandon({ unstarted: true, delay_ms: delay }));
+    else this.#worker.tell((core, now) => core.stepsRead(this, claim, now));
+  }
+
   start(rules: Rules, onFinish?: () => void): void {
     this.#onFinish = onFinish;
     this.#execution = new Execution(this.#worker, this.job, rules, this);
@@ -71,11 +105,14 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   end(reason: JobboardError): void {
     if (reason.code === "worker_stopped") this.#doubt ??= "stopped";
     if (reason.code === "claim_lost") this.output?.discard();
+    this.#reading?.abort();
     this.#execution?.abort(reason);
   }
 
   report(ending: Ending): void {
-    const marked = ending.action === "hold" ? { ...ending, steps: [...missingMark(this.job), ...ending.steps] } : ending;
+    // Without its steps, a job only repeats the hold of an earlier claim, which has had the mark.
+    const mayLackMark = ending.action === "hold" && !this.lacksSteps;
+    const marked = mayLackMark ? { ...ending, steps: [...missingMark(this.job), ...ending.steps] } : ending;
     this.#submit(operationOf(this.job, marked), this, this.output?.flush());
   }
 
@@ -178,7 +215,9 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   }
 
   resolve(outcome: WireOutcome): void {
-    if (this.ending?.action === "consume") this.#warnOfSignals(outcome.lost_signals ?? 0);
+    const action = this.ending?.action;
+    if (action === "consume") this.#warnOfSignals(outcome.lost_signals ?? 0);
+    if (action === "consume" || action === "trash") this.#worker.stepCache.drop(this.job);
     this.#worker.tell((core, now) => core.reported(this, undefined, now));
   }
 
@@ -231,6 +270,11 @@ export class Assignment extends Work<ClaimedJob> implements Claim, Observer, Rec
   #warn(message: string): void {
     this.#worker.link.log.warn(`${this.title} ${message}`);
   }
+}
+
+function outcomeAgeOf(job: ClaimedJob): number | undefined {
+  const start = startOfOutcomeStep(job);
+  return start === undefined ? undefined : Date.now() - Date.parse(start);
 }
 
 function asOwn(error: unknown): JobboardError {

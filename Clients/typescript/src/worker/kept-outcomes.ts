@@ -22,7 +22,8 @@ export function outcomeStep(ending: Consume): NewStep {
   return newStep(OUTCOME_STEP, "value", `,"value":{${ending.members.slice(1)}}`);
 }
 
-const isOutcomeStep = (step: { name: string; state: string }) => step.name === OUTCOME_STEP && step.state === "done";
+export const isOutcomeStep = (step: { name: string; state: string }): boolean =>
+  step.name === OUTCOME_STEP && step.state === "done";
 
 /** When an outcome was put into its step. */
 export function startOfOutcomeStep({ steps }: ClaimedJob): string | undefined {

@@ -20,20 +20,29 @@ interface ClaimReceiver {
 export class WaitingClaims {
   readonly #cluster: Cluster;
   readonly #signal: AbortSignal;
+  readonly #stepsCache: string;
   /** The answer times of those that have brought jobs, and of the others, which need no disk. */
   readonly #pace = new Pace();
   readonly #emptyPace = new Pace();
 
-  constructor(cluster: Cluster, signal: AbortSignal) {
+  constructor(cluster: Cluster, signal: AbortSignal, stepsCache: string) {
     this.#cluster = cluster;
     this.#signal = signal;
+    this.#stepsCache = stepsCache;
   }
 
   /** `members`: the body's, except for the wait. */
   async send(session: Session, claim: ClaimRequest, members: string, receiver: ClaimReceiver): Promise<void> {
     const { wait = 0, overtime } = claim;
     const body = (rest: number) => `{"wait_ms":${rest},${members}}`;
-    const request: Request = { method: "POST", path: "/v1/claim", body, wait, signal: this.#signal };
+    const request: Request = {
+      method: "POST",
+      path: "/v1/claim",
+      body,
+      wait,
+      signal: this.#signal,
+      stepsCache: this.#stepsCache,
+    };
     let isOverdue = false;
     const onOverdue = () => {
       isOverdue = true;

@@ -25,6 +25,7 @@ import { HeartbeatThread } from "./heartbeat-thread.js";
 import { Outlet } from "./outlet.js";
 import type { Session } from "./session.js";
 import { type ServedApp, settingsOf, type WorkerSettings } from "./settings.js";
+import { StepCache } from "./step-cache.js";
 import { WaitingClaims } from "./waiting-claims.js";
 import { WindUps } from "./wind-ups.js";
 
@@ -37,6 +38,7 @@ export class Worker implements WorkerCallbacks {
   readonly tasks: ReadonlyMap<string, Rules>;
   readonly windUps: WindUps;
   readonly outlet: Outlet;
+  readonly stepCache = new StepCache();
   /** Its own, so that large jobs don't hold up the app's posts. It is replaced once the worker's name is known. */
   exchange: Exchange;
   readonly #settings: WorkerSettings;
@@ -68,7 +70,7 @@ export class Worker implements WorkerCallbacks {
     this.outlet = new Outlet(app.link);
     this.windUps = new WindUps(app.link.cluster);
     this.exchange = app.link.exchange;
-    this.#waitingClaims = new WaitingClaims(app.link.cluster, this.#stopping.signal);
+    this.#waitingClaims = new WaitingClaims(app.link.cluster, this.#stopping.signal, this.stepCache.id);
   }
 
   get isStopping(): boolean {
@@ -129,6 +131,9 @@ export class Worker implements WorkerCallbacks {
       case "claim":
         this.#claim(action.claim, this.#session as Session);
         break;
+      case "read":
+        void action.work.read(action.claim, this.#stopping.signal);
+        break;
       case "start":
         new AsyncResource("jobboard.Run").runInAsyncScope(this.#start, this, action.work);
         break;
@@ -175,7 +180,7 @@ export class Worker implements WorkerCallbacks {
       this.#who = this.#settings.who ?? (await defaultName(cluster, signal));
       this.windUps.who = this.#who;
       this.outlet.who = this.#who;
-      this.exchange = new Exchange(cluster, { who: this.#who });
+      this.exchange = new Exchange(cluster, { who: this.#who }, this.stepCache.id);
     }
     await abortable(heartbeats.ready, signal);
     const owner = { cluster, exchange: this.exchange, heartbeats, ttl: this.#settings.ttl, onEnd };

@@ -52,6 +52,8 @@ export class Work<Job extends JobFacts = JobFacts> {
   /** The number of the session that has claimed it. */
   session = 0;
   claimedAt = 0;
+  /** Its steps have yet to be read. */
+  lacksSteps = false;
   /** An earlier attempt has stored its outcome. */
   isReplayed = false;
   /** If that is in a step, its age when the job was claimed. */
@@ -114,6 +116,8 @@ export type Action<W extends Work = Work> =
   | { readonly kind: "connect" }
   // Answered by `claimed` or `claimFailed`, perhaps after `overdue`.
   | { readonly kind: "claim"; readonly claim: ClaimRequest }
+  // Reads the steps that the job lacks. Answered by `stepsRead`, or by `finished` if it can't go on.
+  | { readonly kind: "read"; readonly work: W; readonly claim: ClaimRequest }
   // Answered by `finished`.
   | { readonly kind: "start"; readonly work: W }
   // Answered by `finished` for each job.

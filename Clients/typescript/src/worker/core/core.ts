@@ -135,6 +135,14 @@ export class WorkerCore<W extends Work = Work> {
     return this.#changed(now);
   }
 
+  /** A job that has not been told to end has got the steps that it lacked. */
+  stepsRead(work: W, claim: ClaimRequest, now: number): Action<W>[] {
+    this.#running = without(this.#running, work.key);
+    work.lacksSteps = false;
+    this.#place(work, claim, false, now);
+    return this.#changed(now);
+  }
+
   finished(work: W, ending: Ending, now: number): Action<W>[] {
     this.#running = without(this.#running, work.key);
     if (work.verdict) this.#told.delete(work);
@@ -257,12 +265,17 @@ export class WorkerCore<W extends Work = Work> {
     work.session = this.#claims.session as number;
     work.claimedAt = now;
     this.#reports.held++;
+    this.#place(work, claim, isFull, now);
+  }
+
+  #place(work: W, claim: ClaimRequest, isFull: boolean, now: number): void {
     const ending = this.#endingWithoutRun(work, claim, now);
     if (ending) this.#reports.send(work, ending);
     else {
       this.#running.set(work.key, work);
       const rules = this.#settings.batchOf?.(work.job.name);
-      if (rules) {
+      if (work.lacksSteps) this.#actions.add({ kind: "read", work, claim });
+      else if (rules) {
         work.isForBatch = true;
         this.#reports.heldForBatches++;
         this.#batches.gather(work, rules, isFull);
@@ -278,6 +291,7 @@ export class WorkerCore<W extends Work = Work> {
     if (earlier?.isStuck && earlier.verdict?.ending?.action === "hold") return earlier.verdict.ending;
     if (earlier?.isStuck) return abandon({ delay_ms: UNKNOWN_DELAY, failure: "an earlier run in this worker has not returned" });
     if (earlier) return abandon({ delay_ms: 1000, unstarted: true });
+    if (work.lacksSteps) return undefined;
     try {
       const kept = keptOutcome(work.job);
       work.isReplayed = kept !== undefined;

@@ -17,7 +17,18 @@ const OVERHEAD = 96;
 /** Errors have stacks while the steps take less than this. */
 const STACK_ROOM = 1 << 20;
 
-function sizeOf({ name, value, signal, child }: Partial<RecordedStep> & { name: string }): number {
+/** Copies of a step keep this member, and users don't see it. */
+const SIZE = Symbol("size");
+type Sized = Partial<RecordedStep> & { name: string; [SIZE]?: number };
+
+/** The room that a step takes. It notes that in the step, so that the runs which share it needn't encode its value again. */
+export function measure(step: Sized): number {
+  step[SIZE] = sizeOf(step);
+  return step[SIZE];
+}
+
+function sizeOf({ name, value, signal, child, [SIZE]: known }: Sized): number {
+  if (known !== undefined) return known;
   let text = "";
   try {
     if (value !== null && value !== undefined) text = stringifyJson(value);
@@ -90,7 +101,8 @@ export class Journal {
 
   /** The step as it came with the claim, even if it is reopened. */
   claimed(name: string): WireStep | undefined {
-    return this.#job.steps?.[this.#offsets.get(name) ?? Infinity];
+    const offset = this.#offsets.get(name);
+    return offset === undefined ? undefined : this.#job.steps?.[offset];
   }
 
   offset(name: string): number {
