@@ -85,7 +85,7 @@ func (t Task[D, R]) HandleBatch(
 }
 
 func (t Task[D, R]) registerBatch(w *Worker, batch *batchHandler, options []HandlerOption) {
-	h := handler{batch: batch, board: t.board(w.client)}.with(options)
+	h := (&handler{batch: batch, board: t.board(w.client)}).with(options)
 	if problem := h.batchProblem(NewJob{}.With(t.options...).fields); problem != "" {
 		panic(fmt.Sprintf("jobboard: the task %q takes batches, so %s", t.name, problem))
 	}

@@ -132,7 +132,7 @@ func (w *wait) block() error {
 	} else if f.claim.ctx.Err() != nil {
 		w.end(wire.Interruption(f.claim.ctx).Public())
 	}
-	f.blocked = slices.DeleteFunc(f.blocked, func(each *wait) bool { return each == w })
+	f.blocked = replay.Without(f.blocked, w)
 	f.core.LastSeen = time.Now()
 	f.core.Unblock(w.Wait, f.core.LastSeen)
 	f.review()
@@ -176,12 +176,19 @@ func (w *wait) suspendIn(s *scope) {
 
 // review ends the blocked waits that can end. The caller holds the lock.
 func (f *workflow) review() {
+	if len(f.blocked) == 0 {
+		return
+	}
 	next, suspendsAll := f.core.Review(time.Now())
+	if next == nil && !suspendsAll {
+		return
+	}
 	for _, w := range f.blocked {
 		if suspendsAll {
 			w.suspendIn(w.scope)
 		} else if w.Wait == next {
 			w.end(nil)
+			return
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"sync"
 
 	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
@@ -74,8 +75,32 @@ func traceOfChildren(ctx context.Context) string {
 
 // digest identifies a child in all languages.
 func (j NewJob) digest() string {
-	return replay.Digest(jsontext.AppendCanonical([]byte(j.fields.Name+"\n"), j.details))
+	key := j.fields.Name + "\n" + string(j.details)
+	recentDigests.Lock()
+	digest := recentDigests.byCall[key]
+	recentDigests.Unlock()
+	if digest != "" {
+		return digest
+	}
+	digest = replay.Digest(jsontext.AppendCanonical([]byte(j.fields.Name+"\n"), j.details))
+	if len(key) <= maxRecentLength {
+		recentDigests.Lock()
+		defer recentDigests.Unlock()
+		if len(recentDigests.byCall)%maxRecent == 0 {
+			recentDigests.byCall = map[string]string{}
+		}
+		recentDigests.byCall[key] = digest
+	}
+	return digest
 }
+
+// Every run of a job asks for the digests of all its earlier children again. Only those of short calls are kept.
+var recentDigests struct {
+	sync.Mutex
+	byCall map[string]string
+}
+
+const maxRecent, maxRecentLength = 10_000, 256
 
 // childStep takes the child, and the job that calls it.
 func childStep(child *NewJob, caller *JobInfo, trace string) replay.NewStep {

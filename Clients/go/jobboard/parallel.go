@@ -35,6 +35,7 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 	f := &s.run.flow
 	for i, branch := range branches {
 		call := func() error {
+			growStack()
 			f.locked(func() { f.core.Adopt(&scopes[i].own) })
 			return branch(context.WithValue(ctx, scopeKey{}, &scopes[i]))
 		}
@@ -49,6 +50,17 @@ func Parallel(ctx context.Context, branches ...func(ctx context.Context) error) 
 	}
 	return s.join(scopes, errs)
 }
+
+// growStack makes room for a step or a wait at once. Doubling a deep stack several times would be half of a branch's replay.
+//
+//go:noinline
+func growStack() byte {
+	var room [12 << 10]byte
+	return room[stackIndex]
+}
+
+// stackIndex keeps the compiler from dropping that room.
+var stackIndex int
 
 // fork blocks the caller's branch, and makes the scopes of the new ones.
 func (s *scope) fork(ctx context.Context, count int) (parent *replay.Branch, scopes []scope, err error) {

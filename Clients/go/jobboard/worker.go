@@ -98,14 +98,18 @@ type handler struct {
 	batchWait    *time.Duration
 }
 
-// with returns a copy that has these options too.
-func (h handler) with(options []HandlerOption) *handler {
+// with returns a copy that has these options too, unless there are none.
+func (h *handler) with(options []HandlerOption) *handler {
+	if len(options) == 0 {
+		return h
+	}
+	changed := *h
 	for _, option := range options {
 		if option.apply != nil {
-			option.apply(&h)
+			option.apply(&changed)
 		}
 	}
-	return &h
+	return &changed
 }
 
 func (h *handler) isFinal(err error) bool {
@@ -148,7 +152,7 @@ func NewWorker(client *Client, config WorkerConfig) *Worker {
 }
 
 func (w *Worker) register(name, board string, options []HandlerOption, call func(context.Context, *run) (any, error)) {
-	h := handler{call: call, board: board}.with(options)
+	h := (&handler{call: call, board: board}).with(options)
 	if h.batchWait != nil {
 		panic(fmt.Sprintf("jobboard: the task %q has the option BatchWait, which needs HandleBatch", name))
 	}

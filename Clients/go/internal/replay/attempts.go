@@ -55,10 +55,10 @@ func (c *Core) Backoff(b *Branch, name string) *Wait {
 	if len(attempts) > 0 {
 		c.journal.reached[name] = true
 	}
-	if _, isRecorded := c.journal.steps[name]; isRecorded || len(attempts) == 0 || b.isInStep {
+	if _, isRecorded := c.journal.find(name); isRecorded || len(attempts) == 0 || b.isInStep {
 		return nil
 	}
-	if last := attempts[len(attempts)-1]; !c.journal.steps[last].isSettled() {
+	if last := attempts[len(attempts)-1]; !c.journal.step(last).isSettled() {
 		return &Wait{Names: []string{last}, IsBackoff: true, branch: b, kind: "sleep"}
 	}
 	return nil

@@ -21,6 +21,9 @@ func (c *Core) Block(w *Wait, now time.Time) bool {
 	}
 	w.blockedSince = now
 	c.blocked = append(c.blocked, w)
+	if w.isSettled {
+		c.settled = append(c.settled, w)
+	}
 	if len(w.Unrecorded) > 0 {
 		c.unrecorded = append(c.unrecorded, w)
 	}
@@ -33,14 +36,24 @@ func (c *Core) Unblock(w *Wait, now time.Time) {
 	if !w.settledAt.IsZero() {
 		w.branch.wokeAt = now
 	}
-	c.blocked = slices.DeleteFunc(c.blocked, func(each *Wait) bool { return each == w })
+	c.blocked, c.settled = Without(c.blocked, w), Without(c.settled, w)
 	c.block(w.branch, -1)
+}
+
+// Without removes an item from a list. That costs the least for the first, which is the usual one.
+func Without[T comparable](items []T, item T) []T {
+	index := slices.Index(items, item)
+	if index < 0 {
+		return items
+	}
+	copy(items[1:], items[:index])
+	return items[1:]
 }
 
 // Review returns a blocked wait that can be taken, or else reports whether all should be suspended. Settled waits go one at
 // a time, after the steps that were settled before them, so that goroutines see them in the same order in each run.
 func (c *Core) Review(now time.Time) (next *Wait, suspendsAll bool) {
-	for _, w := range c.blocked {
+	for _, w := range c.settled {
 		w.isHeld = c.holds(w, now)
 		if w.IsSettled() && (next == nil || w.order < next.order) {
 			next = w
@@ -107,7 +120,7 @@ func (c *Core) NextPoll(last time.Duration, now time.Time) time.Duration {
 	pause := min(2*last, LongestPoll, c.busyFor(now))
 	for _, w := range c.blocked {
 		for _, name := range w.Names {
-			if step := c.journal.steps[name]; step.State == "pending" && !step.Until.IsZero() {
+			if step := c.journal.step(name); step.State == "pending" && !step.Until.IsZero() {
 				// The cluster's clock may be behind.
 				pause = min(pause, step.Until.Sub(now).Abs())
 			}
@@ -122,7 +135,7 @@ func (c *Core) LastOrder() int { return c.journal.lastOrder }
 // HasNewFailure reports whether a page of the job's steps shows a failed child for the first time.
 func (c *Core) HasNewFailure(steps []Step) bool {
 	return slices.ContainsFunc(steps, func(step Step) bool {
-		return step.Failure() == ChildFailed && !c.journal.steps[step.Name].isSettled()
+		return step.Failure() == ChildFailed && !c.journal.step(step.Name).isSettled()
 	})
 }
 
@@ -131,14 +144,18 @@ func (c *Core) Learn(steps []Step, now time.Time) {
 	j := c.journal
 	for _, step := range steps {
 		j.lastOrder = max(j.lastOrder, step.Order)
-		if step.Kind != "value" && step.isSettled() && !j.steps[step.Name].isSettled() {
+		if step.Kind != "value" && step.isSettled() && !j.step(step.Name).isSettled() {
 			j.note(step)
 		}
 	}
+	c.settled = c.settled[:0]
 	for _, w := range c.blocked {
 		wasSettled := w.isSettled
 		if w.update(j); w.isSettled && !wasSettled {
 			w.settledAt = now
+		}
+		if w.isSettled {
+			c.settled = append(c.settled, w)
 		}
 	}
 }

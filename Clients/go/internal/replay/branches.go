@@ -1,9 +1,9 @@
 package replay
 
 import (
-	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 )
 
@@ -93,7 +93,7 @@ func (b *Branch) next(name string) string {
 		b.repeats = map[string]int{}
 	}
 	b.repeats[name]++
-	return fmt.Sprintf("%s\n%s\n%d", b.anchor, name, b.repeats[name])
+	return b.anchor + "\n" + name + "\n" + strconv.Itoa(b.repeats[name])
 }
 
 func (b *Branch) passStep(name string) {
@@ -113,6 +113,8 @@ type openStep struct {
 type Branches struct {
 	open    map[string]openStep
 	blocked []*Wait
+	// settled has those of them that are settled, in the same order.
+	settled []*Wait
 	// unrecorded has the waits that the cluster may not know yet, including suspended ones.
 	unrecorded []*Wait
 	// running counts the branches of Parallel that are not blocked, and calls the calls of Parallel, and forks the

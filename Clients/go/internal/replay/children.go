@@ -3,7 +3,7 @@ package replay
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
+	"strconv"
 )
 
 // Digest shortens a text by which later runs recognise a wait or a child.
@@ -12,7 +12,7 @@ func Digest(data []byte) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-func memberName(name string, index int) string { return fmt.Sprintf("%s[%d]", name, index) }
+func memberName(name string, index int) string { return name + "[" + strconv.Itoa(index) + "]" }
 
 // Call gives children their steps: the one step NAME, or if isList is set, "NAME[0]", "NAME[1]" and so on.
 func (c *Core) Call(b *Branch, name string, children []NewStep, isList bool) (*Wait, error) {

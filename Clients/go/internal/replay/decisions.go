@@ -15,9 +15,7 @@ type decisions struct {
 	skippedVersion string
 	// work has the steps that a run on a version's path must ask for. A failed attempt stands for its step.
 	work []Step
-	// claimed has all steps of the claim, and firstTimed the place of the first version with a duration, or 0. From there on,
-	// all inner steps have their marks.
-	claimed    []Step
+	// firstTimed is the place of the first version with a duration, or 0. From there on, all inner steps have their marks.
 	firstTimed int
 	// oldPaths has the versions that this run has found to be false.
 	oldPaths []oldPath
@@ -31,9 +29,14 @@ type oldPath struct {
 	steps   []Step
 }
 
-func (j *journal) addToDecisions(steps []Step) {
-	j.claimed = steps
-	for i, step := range steps {
+func (j *journal) addToDecisions() {
+	isOfVersion := func(name string) bool {
+		return strings.HasPrefix(strings.TrimPrefix(name, skippedMark), VersionPrefix)
+	}
+	if !slices.ContainsFunc(j.earlier, isOfVersion) {
+		return
+	}
+	for i, step := range j.claimed {
 		isVersion := strings.HasPrefix(step.Name, VersionPrefix)
 		j.hasVersion = j.hasVersion || isVersion
 		if isVersion && step.IsTimed && j.firstTimed == 0 {
@@ -173,7 +176,7 @@ func (c *Core) CheckResult() error {
 	j := c.journal
 	for _, claimed := range c.claim.Steps {
 		// It may have taken its signal during this run.
-		step := j.steps[claimed.Name]
+		step := *j.step(claimed.Name)
 		if step.State == "done" && j.isUnaskedWait(step) && (j.isBoundBy(skippedMark, step.Name) || !c.hasPassed(step)) {
 			const text = "the wait %q has taken the signal %q, but this code ends without asking for it; deploy code that does"
 			return refuse(Changed, text+orAccept, step.Name, step.Signal)

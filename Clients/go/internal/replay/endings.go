@@ -43,7 +43,7 @@ func (j *journal) awaited(w *Wait) []string {
 	if w.kind == RaceKind {
 		return w.Names
 	}
-	names := slices.DeleteFunc(slices.Clone(w.Names), func(name string) bool { return j.steps[name].isSettled() })
+	names := slices.DeleteFunc(slices.Clone(w.Names), func(name string) bool { return j.step(name).isSettled() })
 	if len(names) == 0 {
 		return w.Names[:1]
 	}
@@ -61,16 +61,20 @@ func (c *Core) HasAsked(name string) bool { return c.journal.used[name] }
 func (c *Core) Unread() (steps []Step) {
 	j := c.journal
 	var lastBegun time.Time
-	for _, step := range j.steps {
+	for step := range j.steps {
 		if step.StartedOn.After(lastBegun) && !IsMark(step.Name) {
 			lastBegun = step.StartedOn
 		}
 	}
-	for name, step := range j.steps {
+	for step := range j.steps {
+		if step.Kind != "signal" || j.received[step.Name] {
+			continue
+		}
+		name := step.Name
 		// This run has skipped the wait, but an earlier run has gone on after it.
 		wasPassed := !j.used[name] && step.State == "done" && lastBegun.After(step.EndedOn) && !j.isBoundBy(skippedMark, name)
-		if step.Kind == "signal" && !j.received[name] && !wasPassed && (step.State == "done" || step.State == "pending") {
-			steps = append(steps, step)
+		if !wasPassed && (step.State == "done" || step.State == "pending") {
+			steps = append(steps, *step)
 		}
 	}
 	// The records of these may be on their way.

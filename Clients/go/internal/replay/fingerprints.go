@@ -70,7 +70,7 @@ func (c call) fits(other call) bool { return c.task != "" && c.beside(other) == 
 func (j *journal) fingerprintOf(digest string) (fingerprint string, isChecked bool) {
 	if j.fingerprints == nil {
 		j.fingerprints = map[string]string{}
-		for _, step := range j.steps {
+		for step := range j.steps {
 			j.noteFingerprints(step)
 		}
 	}
@@ -78,9 +78,11 @@ func (j *journal) fingerprintOf(digest string) (fingerprint string, isChecked bo
 	return fingerprint, isChecked
 }
 
-func (j *journal) noteFingerprints(step Step) {
-	var found map[string]string
-	if j.fingerprints != nil && strings.HasPrefix(step.Name, callsMark) && json.Unmarshal(step.Value, &found) == nil {
+func (j *journal) noteFingerprints(step *Step) {
+	if j.fingerprints == nil || !strings.HasPrefix(step.Name, callsMark) {
+		return
+	}
+	if found, err := jsontext.View[map[string]string](step.Decoded, step.Value); err == nil {
 		maps.Copy(j.fingerprints, found)
 	}
 }

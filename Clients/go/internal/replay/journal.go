@@ -27,9 +27,12 @@ func otherKind(name, recorded, kind string) error {
 // journal is a run's view of its job's steps.
 type journal struct {
 	decisions
-	// steps has what a run must not repeat, and reopened what a restore has left to be recorded again.
-	steps, reopened map[string]Step
-	inbox           []Signal
+	// claimed has the steps of the claim, which other runs may share.
+	claimed []Step
+	// changed has the steps that differ from those, and reopened what a restore has left to be recorded again.
+	changed  map[string]*Step
+	reopened map[string]Step
+	inbox    []Signal
 	// used has the names that this run has taken, and received the waits whose signals it has given to the handler.
 	used, received map[string]bool
 	series         map[string]*series
@@ -58,23 +61,25 @@ type journal struct {
 
 func newJournal(claim Claim) *journal {
 	j := &journal{
-		steps: make(map[string]Step, len(claim.Steps)), reopened: map[string]Step{}, inbox: slices.Clone(claim.Signals),
-		used: map[string]bool{}, received: map[string]bool{}, series: map[string]*series{},
+		claimed: claim.Steps, changed: map[string]*Step{}, reopened: map[string]Step{}, inbox: slices.Clone(claim.Signals),
+		used: make(map[string]bool, len(claim.Steps)), received: map[string]bool{}, series: map[string]*series{},
 		places: make(map[string]int, len(claim.Steps)), attempts: map[string][]string{}, reached: map[string]bool{},
+		earlier: make([]string, 0, len(claim.Steps)),
 	}
 	for _, signal := range claim.Signals {
 		j.count++
 		j.bytes += stepOverhead + len(signal.Name) + len(signal.Value)
 	}
-	for i, step := range claim.Steps {
+	for i := range claim.Steps {
+		step := &claim.Steps[i]
 		j.earlier = append(j.earlier, step.Name)
 		j.places[step.Name] = i + 1
 		j.lastOrder = max(j.lastOrder, step.Order)
 		if step.Order > 0 && !IsInternal(step.Name) {
-			j.settled = append(j.settled, &claim.Steps[i])
+			j.settled = append(j.settled, step)
 		}
 		if step.State == "reopened" {
-			j.reopened[step.Name] = step
+			j.reopened[step.Name] = *step
 			continue
 		}
 		if strings.HasPrefix(step.Name, acceptedMark) {
@@ -83,29 +88,62 @@ func newJournal(claim Claim) *journal {
 		if step.AttemptOf != "" && step.State != "withdrawn" {
 			j.attempts[step.AttemptOf] = append(j.attempts[step.AttemptOf], step.Name)
 		}
-		j.steps[step.Name] = step
 		j.count++
 		j.bytes += stepOverhead + len(step.Name) + len(step.Signal) + len(step.Value) + len(step.ChildBoard) + len(step.AttemptOf)
 	}
 	slices.SortFunc(j.settled, func(a, b *Step) int { return cmp.Compare(a.Order, b.Order) })
-	j.addToSeries(claim.Steps)
-	j.addToDecisions(claim.Steps)
+	j.addToSeries()
+	j.addToDecisions()
 	for _, kept := range claim.Kept {
-		if step, ok := j.steps[kept.Name]; !ok || (step.Kind == "value" && step.State != "done") {
-			j.steps[kept.Name] = kept
+		if step, ok := j.find(kept.Name); !ok || (step.Kind == "value" && step.State != "done") {
+			j.changed[kept.Name] = &kept
 			j.earlier = append(j.earlier, kept.Name)
 		}
 	}
 	return j
 }
 
+// find returns a step that the run must not repeat, or else one with zero values. The caller must not change it.
+func (j *journal) find(name string) (step *Step, isRecorded bool) {
+	if step := j.changed[name]; step != nil {
+		return step, true
+	}
+	if place := j.places[name]; place > 0 && j.claimed[place-1].State != "reopened" {
+		return &j.claimed[place-1], true
+	}
+	return &noStep, false
+}
+
+var noStep Step
+
+func (j *journal) step(name string) *Step {
+	step, _ := j.find(name)
+	return step
+}
+
+// steps yields all that find finds.
+func (j *journal) steps(yield func(*Step) bool) {
+	for i := range j.claimed {
+		if step := &j.claimed[i]; step.State != "reopened" && j.changed[step.Name] == nil && !yield(step) {
+			return
+		}
+	}
+	for _, step := range j.changed {
+		if !yield(step) {
+			return
+		}
+	}
+}
+
 // take uses up a name, and reports whether its step is recorded. If not, it keeps room for the step without its value,
 // so that it can at least be marked as unstored. subject is the signal or board that it names.
 func (j *journal) take(name, kind, subject string) (isRecorded bool, err error) {
 	// The checkpoint can have a step under any name.
-	step, isRecorded := j.steps[name]
-	if err := CheckName(name); err != nil && !isRecorded {
-		return false, err
+	step, isRecorded := j.find(name)
+	if !isRecorded {
+		if err := CheckName(name); err != nil {
+			return false, err
+		}
 	}
 	if j.used[name] {
 		return false, refuse(UsedTwice, "the step %q is used twice in one run; give each its own name", name)
@@ -127,7 +165,7 @@ func (j *journal) take(name, kind, subject string) (isRecorded bool, err error) 
 
 // release lets a step that has failed be tried again.
 func (j *journal) release(name string) {
-	if _, isRecorded := j.steps[name]; !isRecorded {
+	if _, isRecorded := j.find(name); !isRecorded {
 		delete(j.used, name)
 		j.count--
 		j.bytes -= stepOverhead + len(name)
@@ -138,17 +176,17 @@ func (j *journal) release(name string) {
 func (j *journal) note(step Step) Step {
 	// The job may only refer to a child's result.
 	if step.Kind != "child" {
-		j.bytes += len(step.Value) - len(j.steps[step.Name].Value)
+		j.bytes += len(step.Value) - len(j.step(step.Name).Value)
 	}
-	j.steps[step.Name] = step
+	j.changed[step.Name] = &step
 	j.outputMarkBytes = 0
 	return step
 }
 
 // lookUp also finds a reopened step.
 func (j *journal) lookUp(name string) (Step, bool) {
-	if step, ok := j.steps[name]; ok {
-		return step, true
+	if step, ok := j.find(name); ok {
+		return *step, true
 	}
 	step, ok := j.reopened[name]
 	return step, ok
@@ -190,7 +228,7 @@ func (j *journal) isReplayed() bool {
 // advance notes that a branch has asked for a step. A version may have been recorded long after the steps that follow it.
 func (j *journal) advance(passed *position, name string) {
 	if place, isEarlier := j.places[name]; isEarlier && !IsInternal(name) {
-		step := j.steps[name]
+		step := j.step(name)
 		*passed = passed.later(position{place, step.Order, step.EndedOn})
 	}
 }
@@ -230,7 +268,7 @@ func (j *journal) takeSignal(index int) Signal {
 func (j *journal) missing(waits []*Wait) (steps []NewStep) {
 	for _, w := range waits {
 		for _, step := range w.Unrecorded {
-			if _, ok := j.steps[step.Name]; !ok {
+			if _, ok := j.find(step.Name); !ok {
 				steps = append(steps, step)
 			}
 		}

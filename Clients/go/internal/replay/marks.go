@@ -46,7 +46,7 @@ func mark(name string, value []byte) NewStep {
 }
 
 func (j *journal) has(name string) bool {
-	_, isRecorded := j.steps[name]
+	_, isRecorded := j.find(name)
 	return isRecorded
 }
 
@@ -138,11 +138,11 @@ func (c *Core) Marked(marks ...NewStep) {
 	j := c.journal
 	for _, each := range marks {
 		if !j.has(each.Name) {
-			j.steps[each.Name] = Step{Name: each.Name, Kind: "value", State: "done", Value: each.value}
+			j.changed[each.Name] = &Step{Name: each.Name, Kind: "value", State: "done", Value: each.value}
 			j.outputMarkBytes = 0
 			j.count++
 			j.bytes += each.size()
-			j.noteFingerprints(j.steps[each.Name])
+			j.noteFingerprints(j.step(each.Name))
 		}
 	}
 }

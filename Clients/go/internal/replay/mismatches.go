@@ -45,6 +45,9 @@ func (c *Core) checkWait(s *series, r *Request) error {
 		// A later one that fits may be the request's if the two were begun side by side.
 		hasOwn := found != unlike && (step.EndedOn.IsZero() || s.unused[index].StartedOn.Before(step.EndedOn) || !r.isSequential)
 		switch {
+		case !isOther && !s.isMixed:
+			// Neither is any later one.
+			return nil
 		case !isInItsPlace || !isOther || hasOwn || step.State == "reopened":
 		case step.Kind != r.kind:
 			return otherKind(step.Name, step.Kind, r.kind)
@@ -150,12 +153,22 @@ func (c *Core) checkMembers(name string, members []NewStep, recorded []Step) err
 
 // hasPassed reports whether an earlier run has recorded a step after this one was settled.
 func (c *Core) hasPassed(settled Step) bool {
-	return settled.isSettled() && slices.ContainsFunc(c.claim.Steps, func(step Step) bool { return c.follows(step, settled) })
+	return settled.isSettled() && c.hasStep(func(step Step) bool { return c.follows(step, settled) })
+}
+
+// hasStep begins with the claim's last step, which follows nearly all others.
+func (c *Core) hasStep(isWanted func(Step) bool) bool {
+	for _, step := range slices.Backward(c.claim.Steps) {
+		if isWanted(step) {
+			return true
+		}
+	}
+	return false
 }
 
 // HasGoneFurther reports whether an earlier run has passed a step, and this one has asked for nothing that came after it.
 func (c *Core) HasGoneFurther(name string) bool {
-	settled := c.journal.steps[name]
+	settled := *c.journal.step(name)
 	isAsked := func(step Step) bool { return c.journal.used[step.Name] && c.follows(step, settled) }
 	return !settled.EndedOn.IsZero() && c.hasPassed(settled) && !slices.ContainsFunc(c.claim.Steps, isAsked)
 }
@@ -201,5 +214,5 @@ func (c *Core) unaskedWait() *Step {
 // record any other step without asking for this one.
 func (c *Core) hasWaitedSince(settled Step) bool {
 	isLater := func(step Step) bool { return (step.Kind == "signal" || step.Race != 0) && c.follows(step, settled) }
-	return slices.ContainsFunc(c.claim.Steps, isLater)
+	return c.hasStep(isLater)
 }

@@ -92,8 +92,8 @@ func (c *Core) IsReplaying(handler *Branch) bool {
 	for ; len(c.unreplayed) > 0; c.unreplayed = c.unreplayed[1:] {
 		name := c.unreplayed[0]
 		isPassed := handler.blocked == 0 && 0 < j.places[name] && j.places[name] <= handler.passed.place
-		isUnasked := j.steps[name].isSettled() && !j.used[name] && !IsInternal(name)
-		if (isUnasked || j.isUnaskedAttempt(j.steps[name])) && !isPassed {
+		isUnasked := j.step(name).isSettled() && !j.used[name] && !IsInternal(name)
+		if (isUnasked || j.isUnaskedAttempt(*j.step(name))) && !isPassed {
 			return true
 		}
 	}

@@ -2,7 +2,6 @@ package replay
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,12 +12,15 @@ import (
 type series struct {
 	// unused has the waits that came with the claim and that this run has not asked for, by number.
 	unused []*numberedStep
+	// isMixed is set if those differ in their kinds or signals.
+	isMixed bool
 	// kinds has the kind of each number that came with the claim, and taken the numbers that this run has used.
 	kinds map[int]string
 	taken map[int]bool
 	// No number up to lastFull is free.
 	lastFull int
-	uses     []seriesUse
+	// uses has the waits of the branches of Parallel.
+	uses []seriesUse
 	// wasConcurrent is set once a job with unrecorded errors is known to have had two of these waits at a time.
 	wasConcurrent bool
 	// anchors is made by anchorsOf.
@@ -27,7 +29,7 @@ type series struct {
 
 // numberedStep stands for a race too, with the kind "first" and the name that its members begin with.
 type numberedStep struct {
-	Step
+	*Step
 	number int
 }
 
@@ -51,7 +53,7 @@ type seriesUse struct {
 
 func numbered(name string, number int) string {
 	if number > 1 {
-		return fmt.Sprintf("%s#%d", name, number)
+		return name + "#" + strconv.Itoa(number)
 	}
 	return name
 }
@@ -73,13 +75,14 @@ func (j *journal) seriesOf(name string) *series {
 }
 
 // addToSeries takes the steps of the claim.
-func (j *journal) addToSeries(steps []Step) {
+func (j *journal) addToSeries() {
 	races := map[string]*numberedStep{}
-	for _, step := range steps {
+	for place := range j.claimed {
+		step := &j.claimed[place]
 		if i := strings.LastIndexByte(step.Name, '['); step.Race != 0 && i >= 0 {
 			name := step.Name[:i]
 			if races[name] == nil {
-				races[name] = j.addNumbered(Step{Name: name, Kind: RaceKind, State: step.State, StartedOn: step.StartedOn})
+				races[name] = j.addNumbered(&Step{Name: name, Kind: RaceKind, State: step.State, StartedOn: step.StartedOn})
 			}
 			if step.isSettled() {
 				races[name].EndedOn = step.EndedOn
@@ -96,10 +99,11 @@ func (j *journal) addToSeries(steps []Step) {
 	}
 }
 
-func (j *journal) addNumbered(step Step) *numberedStep {
+func (j *journal) addNumbered(step *Step) *numberedStep {
 	base, number := splitNumber(step.Name)
 	s := j.seriesOf(base)
 	added := &numberedStep{step, number}
+	s.isMixed = s.isMixed || (len(s.unused) > 0 && (step.Kind != s.unused[0].Kind || step.Signal != s.unused[0].Signal))
 	s.unused = append(s.unused, added)
 	s.kinds[number] = step.Kind
 	return added
@@ -116,7 +120,7 @@ func (j *journal) dropFromSeries(name string) {
 func (s *series) drop(number int) {
 	compare := func(step *numberedStep, number int) int { return cmp.Compare(step.number, number) }
 	if index, ok := slices.BinarySearchFunc(s.unused, number, compare); ok {
-		s.unused = slices.Delete(s.unused, index, index+1)
+		s.unused = Without(s.unused, s.unused[index])
 	}
 }
 
@@ -140,7 +144,7 @@ func (s *series) best(w *Request) (index int, best likeness, isSure bool) {
 			return i, byAnchor, true
 		}
 		// A computed timeout may happen to equal a later one, which must not reorder the signals of a loop.
-		fits := (w.isSequential && w.kind != "sleep") || w.fits(step.Step)
+		fits := (w.isSequential && w.kind != "sleep") || w.fits(*step.Step)
 		if best != unlike && !isOwn && s.unused[index].mayPrecede(step, w) {
 			fits = false
 		}
@@ -192,7 +196,9 @@ func (s *series) take(w *Request) (name string, isAmbiguous bool) {
 		// The rounds of a loop inside a branch must not count.
 		return use.mayBeSwappedWith(other) && w.branch.isCousinOf(other.branch)
 	})
-	s.uses = append(s.uses, use)
+	if len(w.branch.path) > 0 {
+		s.uses = append(s.uses, use)
+	}
 	return numbered(w.name, number), isAmbiguous
 }
 

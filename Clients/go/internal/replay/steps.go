@@ -124,8 +124,9 @@ func (c *Core) ReplayStep(b *Branch, name string, isInStep bool) Step {
 	if !isInStep {
 		c.advance(b, name)
 	}
-	c.raise(c.journal.steps[name])
-	return c.journal.steps[name]
+	step := *c.journal.step(name)
+	c.raise(step)
+	return step
 }
 
 // advance notes that a branch has asked for a step, unless that may have been another goroutine with the same branch.

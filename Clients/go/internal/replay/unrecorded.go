@@ -49,13 +49,13 @@ func (c *Core) checkNew(b *Branch, name string) error {
 }
 
 func (j *journal) isUnaskedAhead(passed position, name string) bool {
-	step, isRecorded := j.steps[name]
+	step, isRecorded := j.find(name)
 	if !isRecorded || j.used[name] || IsInternal(name) || step.State == "withdrawn" {
 		return false
 	}
 	// A step in the checkpoint has no place.
 	place := j.places[name]
-	return place == 0 || !passed.follows(step, place)
+	return place == 0 || !passed.follows(*step, place)
 }
 
 // CheckFailure is for a run that ends with an error. Its code may expect a step's original error, which it no longer gets.
@@ -91,10 +91,10 @@ func (c *Core) matchConcurrent(s *series, r *Request) error {
 	isOwn := func(step *numberedStep) bool { return step.Digest == r.digest && !r.branch.isHandler() }
 	for _, speaksFor := range []func(*numberedStep) bool{
 		func(step *numberedStep) bool { return isOwn(step) && !r.branch.isPositional },
-		func(step *numberedStep) bool { return r.fits(step.Step) },
+		func(step *numberedStep) bool { return r.fits(*step.Step) },
 		isOwn,
 		func(step *numberedStep) bool {
-			_, followsStep := c.journal.steps[anchors[step.Digest]]
+			_, followsStep := c.journal.find(anchors[step.Digest])
 			return !followsStep || c.journal.used[anchors[step.Digest]]
 		},
 	} {

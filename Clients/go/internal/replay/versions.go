@@ -9,13 +9,14 @@ import (
 // IsSureOfVersion is false while the steps that seem to lie ahead of the branch may be other branches'. The caller should
 // give those time to ask for their steps.
 func (c *Core) IsSureOfVersion(b *Branch, name string) bool {
-	return c.journal.steps[name].isSettled() || !c.journal.hasStepsAhead(*c.positionOf(b))
+	return c.journal.step(name).isSettled() || !c.journal.hasStepsAhead(*c.positionOf(b))
 }
 
 // Version returns a version's step if this run has had it before. Otherwise the caller takes that step like any other, with
 // a function that returns isNew.
 func (c *Core) Version(b *Branch, name string) (step Step, isKnown, isNew bool) {
-	step, isKnown = c.journal.steps[name]
+	recorded, isKnown := c.journal.find(name)
+	step = *recorded
 	isNew = !c.journal.hasStepsAhead(*c.positionOf(b))
 	if string(step.Value) == "false" || (!isKnown && !isNew) {
 		c.journal.noteFalse(name)
@@ -30,7 +31,7 @@ func (j *journal) hasStepsAhead(passed position) bool {
 	// A failed attempt stands for its step, until that is recorded.
 	var attempts []string
 	for owner, names := range j.attempts {
-		if _, isRecorded := j.lookUp(owner); !isRecorded && j.isUnaskedAttempt(j.steps[names[0]]) {
+		if _, isRecorded := j.lookUp(owner); !isRecorded && j.isUnaskedAttempt(*j.step(names[0])) {
 			attempts = append(attempts, names...)
 		}
 	}
@@ -41,7 +42,7 @@ func (j *journal) hasStepsAhead(passed position) bool {
 	// The place of each result that this run has asked for, by its name's digest.
 	results := map[string]int{}
 	for name := range j.used {
-		if step, isRecorded := j.steps[name]; !IsInternal(name) && (!isRecorded || step.Kind == "value") {
+		if step, isRecorded := j.find(name); !IsInternal(name) && (!isRecorded || step.Kind == "value") {
 			lastResult = max(lastResult, j.places[name])
 			results[Digest([]byte(name))] = cmp.Or(j.places[name], math.MaxInt)
 		}

@@ -156,7 +156,7 @@ func (w *Wait) IsSettled() bool { return w.isSettled && !w.isHeld }
 func (w *Wait) update(j *journal) {
 	count := 0
 	for _, name := range w.Names {
-		if step := j.steps[name]; step.isSettled() {
+		if step := j.step(name); step.isSettled() {
 			count++
 			if !w.branch.isHandler() && !w.IsBackoff {
 				w.order = max(w.order, step.Order)
@@ -201,7 +201,7 @@ type Reply struct {
 // Take gives a settled wait to its branch.
 func (c *Core) Take(w *Wait) (reply Reply, err error) {
 	for _, name := range w.Names {
-		step := c.journal.steps[name]
+		step := *c.journal.step(name)
 		reply.Steps = append(reply.Steps, step)
 		c.advance(w.branch, name)
 		if step.Kind == "signal" {
