@@ -13,7 +13,7 @@ import (
 // outcome is the answer to an operation, or to a claim that has waited.
 type outcome struct {
 	transport.Outcome
-	Jobs []*JobInfo `json:"jobs"`
+	Jobs []*claimedJob `json:"jobs"`
 }
 
 // untyped returns the outcome as the transport carries it, which doesn't know the type of jobs.
@@ -88,7 +88,7 @@ func (o *outcome) read(r *jsontext.Reader) {
 				readPosted(r, &o.Posted[len(o.Posted)-1])
 			})
 		case "jobs":
-			o.Jobs = []*JobInfo{}
+			o.Jobs = []*claimedJob{}
 			last := &noJob
 			r.Items(func() {
 				last = readJob(r, last)
@@ -117,11 +117,11 @@ func readPosted(r *jsontext.Reader, p *transport.PostedJob) {
 	})
 }
 
-var noJob JobInfo
+var noJob claimedJob
 
 // readJob shares the texts that are the same as in the last job.
-func readJob(r *jsontext.Reader, last *JobInfo) *JobInfo {
-	job := &JobInfo{}
+func readJob(r *jsontext.Reader, last *claimedJob) *claimedJob {
+	job := &claimedJob{}
 	r.Members(func(key []byte) {
 		if r.TakeNull() {
 			return

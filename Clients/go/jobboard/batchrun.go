@@ -30,8 +30,11 @@ func batchOf(ctx context.Context) *batchRun {
 	return b
 }
 
-// prepareForBatch lets the job be gathered, or gives it its ending if its details don't fit.
+// prepareForBatch lets a job of such a task be gathered, or gives it its ending if its details don't fit.
 func (r *run) prepareForBatch() {
+	if r.handler == nil || r.handler.batch == nil || r.work.Kept != nil {
+		return
+	}
 	r.readCheckpoint()
 	r.item = &batchItem{}
 	protect(func() (err error) {

@@ -122,6 +122,7 @@ func (w *Worker) checkJob(ctx context.Context, job *JobInfo, found []Mismatch) (
 	}
 	for {
 		r := newRun(loop, nil, job)
+		r.examineSteps()
 		go r.execute()
 		var run worker.FinishedRun
 		select {

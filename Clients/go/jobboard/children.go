@@ -144,7 +144,7 @@ func (f *workflow) resolve(ctx context.Context, steps []replay.Step) error {
 			if jsontext.IsNull(read[step.Name].Value) {
 				return final(newError(ErrNotFound, "the result of the step %q is no longer kept", step.Name))
 			}
-			steps[i].Value = read[step.Name].Value
+			steps[i].Value, steps[i].Decoded = read[step.Name].Value, nil
 		}
 	}
 	return nil

@@ -20,6 +20,8 @@ import (
 type claim struct {
 	loop *workerLoop
 	job  *JobInfo
+	// cachedSteps has the job's steps if the worker's cache has them. Other runs share them.
+	cachedSteps []replay.Step
 	// held is the job as the worker's core knows it.
 	held worker.Job
 	// hasUnrecordedErrors is that of [replay.Claim].

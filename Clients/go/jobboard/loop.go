@@ -45,6 +45,7 @@ type workerLoop struct {
 	// ledger belongs to the session that the core knows of, or is nil.
 	ledger   *ledger
 	gathered *time.Timer
+	steps    *stepCache
 }
 
 // event calls the core, in the loop's goroutine.
@@ -61,9 +62,9 @@ func newWorkerLoop(ctx context.Context, w *Worker, config *WorkerConfig) *worker
 		isTest: testmode.SkipsSleeps(ctx), stop: ctx.Done(), base: context.WithoutCancel(ctx),
 		core:     worker.NewCore(settings, c.Log),
 		finished: make(chan worker.FinishedRun, 2*config.Concurrency), starts: make(chan *run, config.Concurrency),
-		// Each slot may have a top-up.
+		// Each slot may have a top-up or a read.
 		answers:  make(chan event, config.Concurrency+worker.MaxReports+2*(worker.MaxOverdue+1)),
-		emitting: make(chan struct{}, maxEmitting),
+		emitting: make(chan struct{}, maxEmitting), steps: newStepCache(w.cacheBytes),
 	}
 }
 
@@ -189,6 +190,8 @@ func (l *workerLoop) perform(a worker.Action) {
 		l.report(a.Report)
 	case worker.DoGather:
 		l.gathered.Reset(a.Delay)
+	case worker.DoRead:
+		l.readJob(r)
 	case worker.DoStart:
 		r.flow.isRunning = true
 		l.starts <- r
@@ -204,6 +207,8 @@ func (l *workerLoop) perform(a worker.Action) {
 		r.ledger.remove(r.job.Fence, a.WasRefused)
 		if a.WasRefused {
 			l.windUpLater(r)
+		} else if a.IsFinished {
+			l.steps.remove(JobLink{r.held.UUID, r.held.Board})
 		}
 	case worker.DoStopClaims:
 		l.endClaims()
@@ -224,15 +229,20 @@ func (l *workerLoop) startRequest(do func() event) {
 // admit enters the jobs of an answer in the ledger, and returns those that may be worked on.
 func (l *workerLoop) admit(claims *ledger, jobs []any, now time.Time) []*worker.Work {
 	works := make([]*worker.Work, 0, len(jobs))
-	for _, job := range jobs {
-		if r := newRun(l, claims, job.(*JobInfo)); claims.add(r, now) {
-			if r.handler != nil && r.handler.batch != nil && r.work.Kept == nil {
-				r.prepareForBatch()
-			}
-			works = append(works, &r.work)
-		} else {
+	for _, each := range jobs {
+		job := each.(*claimedJob)
+		steps, isWhole := l.steps.complete(job)
+		r := newRun(l, claims, &job.JobInfo)
+		if !claims.add(r, now) {
 			r.cancel(nil)
+			continue
 		}
+		if r.work.LacksSteps = !isWhole; isWhole {
+			r.cachedSteps = steps
+			r.examineSteps()
+			r.prepareForBatch()
+		}
+		works = append(works, &r.work)
 	}
 	return works
 }

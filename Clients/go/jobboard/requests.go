@@ -59,7 +59,7 @@ func (l *workerLoop) sendClaim(asked *worker.ClaimRequest, claims *ledger) event
 	body = body.String("who", l.session.who).Int("wait_ms", wire.Milliseconds(asked.Wait))
 	r := &transport.Request{
 		Method: http.MethodPost, Path: "/v1/claim", Body: body.End(), Answer: decode, IsClaim: true,
-		Wait: asked.Wait, Threshold: asked.Threshold, Overtime: asked.Overtime,
+		Wait: asked.Wait, Threshold: asked.Threshold, Overtime: asked.Overtime, StepsCache: l.steps.id,
 	}
 	sent := time.Now()
 	arrived := claims.await(sent)
@@ -113,7 +113,7 @@ func (l *workerLoop) report(asked *worker.ReportRequest) {
 			claim.HandlesOverload = true
 			ops = append(ops, claim)
 		}
-		l.cluster.Perform(l.io, l.session.who, time.Now().Add(l.cluster.Timeout), ops)
+		l.cluster.Perform(l.io, l.session.who, l.steps.id, time.Now().Add(l.cluster.Timeout), ops)
 		l.session.notice(claims, claim.Err)
 		errs := make([]*wire.Error, len(asked.Endings))
 		for i, e := range asked.Endings {
@@ -128,6 +128,43 @@ func (l *workerLoop) report(asked *worker.ReportRequest) {
 			defer arrived()
 			works := l.admit(claims, claim.Jobs, now)
 			return l.core.Reported(asked, worker.ReportAnswer{Errs: errs, ClaimErr: claim.Err, Works: works}, now)
+		}
+	})
+}
+
+// unreadDelay keeps a job whose steps can't be read from circling.
+const unreadDelay = time.Second
+
+// readJob gets the steps of a job that the cache couldn't complete. A stop or the loss of the claim interrupts it.
+func (l *workerLoop) readJob(r *run) {
+	l.startRequest(func() event {
+		ctx, cancel := context.WithCancel(l.claims)
+		defer cancel()
+		defer context.AfterFunc(r.ctx, cancel)()
+		read := &claimedJob{}
+		request := &transport.Request{Method: http.MethodGet, Path: r.job.path(), Answer: read, StepsCache: l.steps.id}
+		err := l.cluster.Send(ctx, request)
+		return func(now time.Time) []worker.Action {
+			end := func(e *worker.Ending) []worker.Action {
+				return l.core.Finished([]worker.FinishedRun{{Work: &r.work, Ending: e}}, now)
+			}
+			if r.isLost() || err.Has(wire.NotFound) || (err == nil && (read.State != Claimed || read.Fence != r.held.Fence)) {
+				return end(nil)
+			}
+			if l.isStopping() {
+				return end(worker.Abandon(&r.held, worker.BoardsDelay, true))
+			}
+			if err == nil {
+				if steps, isWhole := l.steps.complete(read); isWhole {
+					r.job.Steps, r.job.Signals, r.cachedSteps = read.Steps, read.Signals, steps
+					r.examineSteps()
+					r.prepareForBatch()
+					return l.core.StepsRead(&r.work, now)
+				}
+				err = wire.NewError(wire.BadAnswer, "the steps don't match their checks")
+			}
+			r.logger().Warn("a job goes back to the board, since its steps can't be read", "error", err.Public())
+			return end(worker.Abandon(&r.held, unreadDelay, true))
 		}
 	})
 }

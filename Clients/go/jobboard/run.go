@@ -34,17 +34,22 @@ type run struct {
 
 func newRun(loop *workerLoop, claims *ledger, job *JobInfo) *run {
 	r := &run{claim: claim{loop: loop, job: job, held: job.forCore()}, ledger: claims, handler: loop.worker.handler(job.Name)}
-	var isMarked bool
-	r.hasUnrecordedErrors, isMarked = job.unrecordedErrors()
-	r.held.NeedsMark = r.hasUnrecordedErrors && !isMarked
 	r.held.IsAtMostOnce = r.handler != nil && r.handler.isAtMostOnce
-	r.work = worker.Work{Job: &r.held, Run: r, Kept: keptOutcome(job), HasTask: r.handler != nil}
+	r.work = worker.Work{Job: &r.held, Run: r, HasTask: r.handler != nil}
 	r.work.IsFromOldCluster = job.StepsVersion < wire.StepsVersion
 	r.flow.claim = &r.claim
 	r.flow.root.run = r
 	r.flow.stepGrace = loop.worker.stepGrace
 	r.ctx, r.cancel = context.WithCancelCause(context.WithValue(loop.base, scopeKey{}, &r.flow.root))
 	return r
+}
+
+// examineSteps must follow newRun, once the job has all its steps.
+func (r *run) examineSteps() {
+	var isMarked bool
+	r.hasUnrecordedErrors, isMarked = r.job.unrecordedErrors()
+	r.held.NeedsMark = r.hasUnrecordedErrors && !isMarked
+	r.work.Kept = keptOutcome(r.job)
 }
 
 func (r *run) execute() {

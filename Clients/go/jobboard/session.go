@@ -174,7 +174,7 @@ func (s *session) abandon(ctx context.Context, strays []*worker.Ending) {
 	end := time.Now().Add(s.config.TTL / 4)
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
-	s.cluster.Perform(ctx, s.who, end, ops)
+	s.cluster.Perform(ctx, s.who, "", end, ops)
 }
 
 // beat sends a heartbeat, and stops the handlers whose claims it lacks. It returns the answer, if there is one.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 	"jobboard.example/jobboard.git/Clients/go/internal/replay"
 	"jobboard.example/jobboard.git/Clients/go/internal/shell"
 	"jobboard.example/jobboard.git/Clients/go/internal/worker"
@@ -103,7 +102,7 @@ func StepWith[T any](
 }
 
 func (f *workflow) readValue(step replay.Step, into any) error {
-	problem := jsontext.Decode(step.Value, into)
+	problem := step.Decoded.Decode(step.Value, into)
 	if problem == nil {
 		return nil
 	}

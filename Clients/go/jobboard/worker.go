@@ -123,8 +123,9 @@ type Worker struct {
 	config WorkerConfig
 	// hasShortenedGrace is set if the environment has made the grace period shorter than the default.
 	hasShortenedGrace bool
-	// stepGrace is shorter in tests.
-	stepGrace time.Duration
+	// stepGrace and cacheBytes are less in tests.
+	stepGrace  time.Duration
+	cacheBytes int
 	// The keys of notes are of the type taskNote.
 	notes sync.Map
 
@@ -146,7 +147,7 @@ func NewWorker(client *Client, config WorkerConfig) *Worker {
 	config.Boards = maps.Clone(config.Boards)
 	config.InOrder = slices.Clone(config.InOrder)
 	return &Worker{
-		client: client, config: config, stepGrace: stepGrace, handlers: map[string]*handler{},
+		client: client, config: config, stepGrace: stepGrace, cacheBytes: maxCachedBytes, handlers: map[string]*handler{},
 		hasShortenedGrace: hasShortenedGrace,
 	}
 }

@@ -87,7 +87,10 @@ func (f *workflow) makeCore() {
 		return
 	}
 	job := f.claim.job
-	claimed := replay.Claim{Steps: stepsToReplay(job.Steps), Kept: keptSteps(job.Checkpoint)}
+	claimed := replay.Claim{Steps: f.claim.cachedSteps, Kept: keptSteps(job.Checkpoint)}
+	if claimed.Steps == nil {
+		claimed.Steps = stepsToReplay(job.Steps)
+	}
 	claimed.HasUnrecordedErrors = f.claim.hasUnrecordedErrors
 	for _, signal := range job.Signals {
 		claimed.Signals = append(claimed.Signals, replay.Signal{Name: signal.Name, Request: signal.Request, Value: signal.Value})

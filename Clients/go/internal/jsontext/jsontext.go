@@ -53,7 +53,7 @@ func Decode(data []byte, target any) error {
 		data = []byte("null")
 	}
 	// A decoder costs far more memory.
-	if !hasInterface(reflect.TypeOf(target)) {
+	if !interfaces.isIn(reflect.TypeOf(target)) {
 		return json.Unmarshal(data, target)
 	}
 	decoder := json.NewDecoder(bytes.NewReader(data))
@@ -61,33 +61,41 @@ func Decode(data []byte, target any) error {
 	return decoder.Decode(target)
 }
 
-var typesWithInterface sync.Map
+var interfaces = typeSearch{isWanted: func(t reflect.Type) bool { return t.Kind() == reflect.Interface }}
 
-func hasInterface(t reflect.Type) bool {
-	has, isKnown := typesWithInterface.Load(t)
+// typeSearch looks for some types among the parts of others.
+type typeSearch struct {
+	isWanted func(reflect.Type) bool
+	answers  sync.Map
+}
+
+func (s *typeSearch) isIn(t reflect.Type) bool {
+	has, isKnown := s.answers.Load(t)
 	if !isKnown {
-		has = findInterface(t, map[reflect.Type]bool{})
-		typesWithInterface.Store(t, has)
+		has = s.find(t, map[reflect.Type]bool{})
+		s.answers.Store(t, has)
 	}
 	return has.(bool)
 }
 
-func findInterface(t reflect.Type, seen map[reflect.Type]bool) bool {
+func (s *typeSearch) find(t reflect.Type, seen map[reflect.Type]bool) bool {
 	if seen[t] {
 		return false
 	}
 	seen[t] = true
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
-		return findInterface(t.Elem(), seen)
+		if s.find(t.Elem(), seen) || (t.Kind() == reflect.Map && s.find(t.Key(), seen)) {
+			return true
+		}
 	case reflect.Struct:
 		for i := range t.NumField() {
-			if findInterface(t.Field(i).Type, seen) {
+			if s.find(t.Field(i).Type, seen) {
 				return true
 			}
 		}
 	}
-	return t.Kind() == reflect.Interface
+	return s.isWanted(t)
 }
 
 // IsNull reports whether the JSON is missing or null.

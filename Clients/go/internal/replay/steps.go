@@ -7,6 +7,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"jobboard.example/jobboard.git/Clients/go/internal/jsontext"
 )
 
 // Step is a recorded step. Kinds and states are spelled as in HTTP.
@@ -27,6 +29,8 @@ type Step struct {
 	IsTimed bool
 	// Request is set in a wait that has taken a signal whose sender awaits an answer.
 	Request string
+	// Decoded is set if several runs share the step. It belongs to Value.
+	Decoded *jsontext.Memo
 }
 
 // Signal is in a job's inbox.

@@ -176,6 +176,9 @@ func (a *attempt) outgoing(ctx context.Context, token string, wait time.Duration
 		// Both concern claims, and only a worker makes those.
 		header["Jobboard-Steps-Version"] = []string{strconv.Itoa(wire.StepsVersion)}
 	}
+	if r.StepsCache != "" {
+		header["Jobboard-Steps-Cache"] = []string{r.StepsCache}
+	}
 	if a.expects {
 		header["Expect"] = []string{"100-continue"}
 	}

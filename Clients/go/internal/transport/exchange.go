@@ -66,14 +66,16 @@ type exchange struct {
 	cluster *Cluster
 	// who is for the operations that name none, and key is the caller's own idempotency key.
 	who, key string
-	end      time.Time
+	// stepsCache is that of [Request].
+	stepsCache string
+	end        time.Time
 	// avoidsKey is set after `overloaded`, which may mean that the cluster has no room for keys.
 	avoidsKey bool
 }
 
 // Perform sends operations in an exchange of their own, until the end. who is for the operations that name none.
-func (c *Cluster) Perform(ctx context.Context, who string, end time.Time, ops []*Operation) {
-	exchange{cluster: c, who: who, end: end}.perform(ctx, ops)
+func (c *Cluster) Perform(ctx context.Context, who, stepsCache string, end time.Time, ops []*Operation) {
+	exchange{cluster: c, who: who, stepsCache: stepsCache, end: end}.perform(ctx, ops)
 }
 
 // perform settles every operation. Those that are refused for now are sent again until x.end.
@@ -138,6 +140,7 @@ func (x exchange) send(ctx context.Context, ops []*Operation) (outcomes []Outcom
 	}
 	r := &Request{Method: http.MethodPost, Path: ExchangePath, Key: x.key, Answer: decode, MayLackRoute: true}
 	r.Limit = min(c.Timeout/3, 3*time.Second)
+	r.StepsCache = x.stepsCache
 	r.stopsIfOverloaded = !x.avoidsKey
 	var s *sequence
 	if x.key == "" && (x.avoidsKey || !slices.ContainsFunc(ops, func(op *Operation) bool { return op.PrefersKey })) {

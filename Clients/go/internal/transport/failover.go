@@ -37,6 +37,8 @@ type Request struct {
 	IsRateLimited bool
 	// IsBrief asks for a list without the jobs' details and results.
 	IsBrief bool
+	// StepsCache is the id of a worker's cache. The jobs in the answer may then lack the steps that this seems to have.
+	StepsCache string
 	// stopsIfOverloaded is set if the caller knows better than to repeat it.
 	stopsIfOverloaded bool
 	// WasRepeated is set once an attempt may have had an effect without an answer.

@@ -42,6 +42,8 @@ type Work struct {
 	HasTask bool
 	// IsFromOldCluster is set if the cluster has none of the rules that a run relies on.
 	IsFromOldCluster bool
+	// LacksSteps is set while its steps have yet to be read. Kept and Batch are unknown until then.
+	LacksSteps bool
 	// Kept is its ending if it needs no run, such as one that an earlier attempt has stored because it was refused for now.
 	Kept *Ending
 	// Batch is set if the job is to be gathered.
@@ -50,6 +52,8 @@ type Work struct {
 	Members []*Work
 
 	claimedAt time.Time
+	// wasFiltered says whether its claim had names.
+	wasFiltered bool
 
 	// Cause is set once the handler has been told to return. If it doesn't, verdict is reported: nil for a lost claim.
 	Cause   error
@@ -75,13 +79,15 @@ const (
 	DoReport actionKind = "report"
 	// Delay. Answered by Gathered after that time, unless another such action comes first.
 	DoGather actionKind = "gather"
+	// Work. Reads its steps. Answered by StepsRead, or by Finished if it can't go on.
+	DoRead actionKind = "read"
 	// Work. Answered by Finished.
 	DoStart actionKind = "start"
 	// Work, Cause. Ends the handler's context.
 	DoEnd actionKind = "end"
 	// Work, Cause. Its job is being reported, although its handler has not returned.
 	DoForget actionKind = "forget"
-	// Work, WasRefused. Nothing more will be sent about its claim.
+	// Work, WasRefused, IsFinished. Nothing more will be sent about its claim.
 	DoSettle actionKind = "settle"
 	// Interrupts the claims in flight, which are still answered.
 	DoStopClaims actionKind = "stop_claims"
@@ -96,6 +102,8 @@ type Action struct {
 	Delay      time.Duration
 	Cause      error
 	WasRefused bool
+	// IsFinished says that the ending was to complete or trash the job.
+	IsFinished bool
 }
 
 // ClaimRequest waits at a node for up to Count jobs.

@@ -165,7 +165,7 @@ func (c *Core) startBatch(b *openBatch) {
 	w := &Work{Job: b.works[0].Job, Members: slices.Clone(b.works[:count])}
 	b.keep(slices.Delete(b.works, 0, count))
 	c.batches.running++
-	c.start(w)
+	c.occupy(w, DoStart)
 }
 
 // topUp reserves one slot, in which the batch can start when the answer comes.

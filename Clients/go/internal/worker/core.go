@@ -218,32 +218,51 @@ func (c *Core) room() int {
 func (c *Core) take(works []*Work, wasFiltered, wantsTopUp bool, now time.Time) {
 	for _, w := range works {
 		w.claimedAt = now
+		w.wasFiltered = wasFiltered
 		if w.IsFromOldCluster {
 			c.fail(wire.TooOld(), now)
 		}
-		switch kept := w.Kept; {
-		case c.isStopping || len(c.Running) >= c.settings.Concurrency:
-			// An overdue claim has given its slots to the next one.
-			c.queueEnding(w, Abandon(w.Job, BoardsDelay, true), now)
-		case c.Running[w.link()] != nil || c.batches.members[w.link()]:
-			// The run that has lost the earlier claim is still cleaning up.
-			c.queueEnding(w, Abandon(w.Job, time.Second, true), now)
-		case kept != nil:
-			c.queueEnding(w, kept, now)
-		case !w.HasTask:
-			c.queueEnding(w, c.leaveUnknown(w.Job, wasFiltered, now), now)
-		case w.Batch != nil:
-			c.gather(w, wantsTopUp)
-		default:
-			c.start(w)
-		}
+		c.place(w, wantsTopUp, now)
 	}
 }
 
-func (c *Core) start(w *Work) {
+func (c *Core) place(w *Work, wantsTopUp bool, now time.Time) {
+	switch kept := w.Kept; {
+	case c.isStopping || len(c.Running) >= c.settings.Concurrency:
+		// An overdue claim has given its slots to the next one.
+		c.queueEnding(w, Abandon(w.Job, BoardsDelay, true), now)
+	case c.Running[w.link()] != nil || c.batches.members[w.link()]:
+		// The run that has lost the earlier claim is still cleaning up.
+		c.queueEnding(w, Abandon(w.Job, time.Second, true), now)
+	case w.LacksSteps:
+		c.occupy(w, DoRead)
+	case kept != nil:
+		c.queueEnding(w, kept, now)
+	case !w.HasTask:
+		c.queueEnding(w, c.leaveUnknown(w.Job, w.wasFiltered, now), now)
+	case w.Batch != nil:
+		c.gather(w, wantsTopUp)
+	default:
+		c.occupy(w, DoStart)
+	}
+}
+
+// StepsRead says that a job has the steps that it lacked.
+func (c *Core) StepsRead(w *Work, now time.Time) []Action {
+	if w.Cause != nil {
+		return c.Finished([]FinishedRun{{w, w.verdict}}, now)
+	}
+	w.LacksSteps = false
+	delete(c.Running, w.link())
+	c.place(w, false, now)
+	return c.advance(now)
+}
+
+// occupy gives the work a slot.
+func (c *Core) occupy(w *Work, kind actionKind) {
 	c.Running[w.link()] = w
 	c.claims.isIdle = false
-	c.ask(Action{Kind: DoStart, Work: w})
+	c.ask(Action{Kind: kind, Work: w})
 }
 
 // advance does whatever has become possible.

@@ -117,7 +117,8 @@ func (c *Core) Reported(r *ReportRequest, answer ReportAnswer, now time.Time) []
 		}
 		switch {
 		case next == nil:
-			c.ask(Action{Kind: DoSettle, Work: e.Work, WasRefused: err != nil})
+			isFinished := e.Action == "consume" || e.Action == "trash"
+			c.ask(Action{Kind: DoSettle, Work: e.Work, WasRefused: err != nil, IsFinished: isFinished})
 		case next != e && next.holds > 0:
 			next.Work = e.Work
 			c.hold(next, now)
