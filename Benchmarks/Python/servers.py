@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import subprocess
 import sys
 import tempfile
 import time
@@ -19,6 +20,18 @@ from nodes import Failure
 RELEASE = "b73c27d2"
 REDIS_PORT = redis.PORT + 1
 ZOOKEEPER_HOSTS = ",".join(f"127.0.0.1:{zookeeper.PORT + node}" for node in (1, 2, 3))
+
+
+@contextmanager
+def exit_on_failure(command: str, *errors: type[Exception]) -> Iterator[None]:
+    """Ends a benchmark with one line instead of a traceback."""
+    expected: tuple[type[Exception], ...] = (Failure, OSError, subprocess.SubprocessError, *errors)
+    try:
+        yield
+    except expected as error:
+        sys.exit(f"{command}: {error}")
+    except KeyboardInterrupt:
+        sys.exit(130)
 
 
 def install(kinds: Iterable[str]) -> None:

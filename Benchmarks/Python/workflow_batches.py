@@ -92,12 +92,8 @@ def main() -> None:
     options = parser.parse_args()
     if options.rounds < 1 or options.rows < 5000 or not 1 <= options.threads <= 256:
         parser.error("--rounds must be positive, --rows at least 5,000, and --threads from 1 to 256")
-    try:
+    with servers.exit_on_failure("batches", psycopg.Error, jobboard.JobboardError):
         compare(options.rounds, options.rows, options.threads)
-    except (Failure, OSError, psycopg.Error, jobboard.JobboardError) as error:
-        sys.exit(f"batches: {error}")
-    except KeyboardInterrupt:
-        sys.exit(130)
 
 
 if __name__ == "__main__":

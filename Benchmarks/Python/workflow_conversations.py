@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import platform
-import subprocess
-import sys
 import tempfile
 from dataclasses import replace
 from pathlib import Path
@@ -17,7 +15,6 @@ import conversation_output
 import jobboard
 import servers
 from conversation_cluster import Part, chosen_part
-from nodes import Failure
 
 #: With their default numbers of rounds.
 PARTS: dict[str, tuple[Part, int]] = {
@@ -31,15 +28,10 @@ PARTS: dict[str, tuple[Part, int]] = {
 
 def main() -> None:
     part, settings = chosen_part("Benchmarks/conversations", __doc__, PARTS, "messages, values, asks or seconds")
-    try:
-        with tempfile.TemporaryDirectory(prefix="jobboard-conversations-") as folder:
-            load, go = client_loads.build_go(Path(folder), "./conversations")
-            print(f"{servers.hardware()}\nPython {platform.python_version()}, {go}; {settings}.")
-            part(replace(settings, load=load))
-    except (Failure, OSError, subprocess.SubprocessError, jobboard.JobboardError) as error:
-        sys.exit(f"conversations: {error}")
-    except KeyboardInterrupt:
-        sys.exit(130)
+    with servers.exit_on_failure("conversations", jobboard.JobboardError), tempfile.TemporaryDirectory() as folder:
+        load, go = client_loads.build_go(Path(folder), "./conversations")
+        print(f"{servers.hardware()}\nPython {platform.python_version()}, {go}; {settings}.")
+        part(replace(settings, load=load))
 
 
 if __name__ == "__main__":

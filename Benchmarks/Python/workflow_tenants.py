@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import platform
-import subprocess
-import sys
 
 import jobboard
 import servers
@@ -12,7 +10,6 @@ import tenant_cost
 import tenant_limit
 import tenant_wait
 from conversation_cluster import Part, chosen_part
-from nodes import Failure
 
 #: With their default numbers of rounds.
 PARTS: dict[str, tuple[Part, int]] = {
@@ -24,13 +21,9 @@ PARTS: dict[str, tuple[Part, int]] = {
 
 def main() -> None:
     part, settings = chosen_part("Benchmarks/tenants", __doc__, PARTS, "groups, policies, jobs and seconds")
-    try:
+    with servers.exit_on_failure("tenants", jobboard.JobboardError):
         print(f"{servers.hardware()}\nPython {platform.python_version()}; {settings}.")
         part(settings)
-    except (Failure, OSError, subprocess.SubprocessError, jobboard.JobboardError) as error:
-        sys.exit(f"tenants: {error}")
-    except KeyboardInterrupt:
-        sys.exit(130)
 
 
 if __name__ == "__main__":
