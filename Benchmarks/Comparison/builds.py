@@ -17,14 +17,14 @@ def unpack(commit: str, folder: Path, *paths: str) -> None:
     subprocess.run(["tar", "-x", "-C", str(folder)], input=archive, check=True)
 
 
-def build(sources: Path) -> Path:
+def build(sources: Path, product: str = "jobboard") -> Path:
     subprocess.run([ROOT / "Scripts/setup"], check=True)
     if sources != ROOT:
         # Both programs get the tested versions of their dependencies.
         (sources / "Package.resolved").write_bytes((ROOT / "Package.resolved").read_bytes())
-    command = ["swift", "build", "-c", "release", "--product", "jobboard", "--package-path", str(sources)]
+    command = ["swift", "build", "-c", "release", "--product", product, "--package-path", str(sources)]
     subprocess.run(command, stdout=sys.stderr, check=True)
-    return sources / ".build/release/jobboard"
+    return sources / ".build/release" / product
 
 
 def program(base: str) -> Path:

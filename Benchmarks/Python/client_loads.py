@@ -39,15 +39,15 @@ def texts() -> list[str]:
     return found
 
 
-def _provide(toolchain: str) -> None:
+def provide(toolchain: str) -> None:
     folder = builds.output(builds.ROOT / "Scripts/toolchain", toolchain)
     os.environ["PATH"] = os.pathsep.join([folder, os.environ["PATH"]])
 
 
-def build_typescript(folder: Path) -> tuple[list[str], str]:
+def build_typescript(folder: Path, root: Path = builds.ROOT) -> tuple[list[str], str]:
     """Returns the load's command, and the version of its runtime."""
-    _provide("typescript")
-    library, sources = builds.ROOT / "Clients/typescript", tools.LOADS / "typescript"
+    provide("typescript")
+    library, sources = root / "Clients/typescript", root / "Benchmarks/Loads/typescript"
     tools.run(["tsc", "-p", library], "can't compile the TypeScript library")
     tools.run(["tsc", "-p", sources, "--outDir", folder], "can't compile the TypeScript load")
     shutil.copy(sources / "package.json", folder)
@@ -56,11 +56,11 @@ def build_typescript(folder: Path) -> tuple[list[str], str]:
     return ["node", str(folder / "load.js")], "Node " + builds.output("node", "--version").removeprefix("v")
 
 
-def build_go(folder: Path, package: str = ".") -> tuple[list[str], str]:
+def build_go(folder: Path, package: str = ".", root: Path = builds.ROOT) -> tuple[list[str], str]:
     """Returns the load's command, and the version of its compiler."""
-    _provide("go")
-    program = str(folder / "load")
-    tools.run(["go", "build", "-buildvcs=false", "-o", program, package], "can't compile the Go load", cwd=tools.LOADS / "go")
+    provide("go")
+    program, sources = str(folder / "load"), root / "Benchmarks/Loads/go"
+    tools.run(["go", "build", "-buildvcs=false", "-o", program, package], "can't compile the Go load", cwd=sources)
     return [program], "Go " + builds.output("go", "env", "GOVERSION").removeprefix("go")
 
 

@@ -1,0 +1,4 @@
+import os
+
+INSTALLED_APPS = ["jobboard.django"]
+TASKS = {"default": {"BACKEND": "jobboard.django.JobboardBackend", "QUEUES": [os.environ["JOBBOARD_BOARD"]]}}
