@@ -44,7 +44,7 @@ class Decisions:
     def _forks(self) -> list[tuple[int, str]]:
         """The offset after which each version's path lies, with its step or its mark. The earliest comes first."""
         found = []
-        for offset, step in self._unaccepted():
+        for offset, step in [each for each in self._unaccepted() if "$" in each[1].name]:
             if versions.is_answer(step) and not self._marks.is_inner(step.name):
                 # A false answer was recorded after the steps of the old path.
                 found.append((offset if step.value else -1, step.name))
@@ -129,8 +129,9 @@ class Decisions:
 
     @functools.cached_property
     def _waits(self) -> list[Step]:
-        """The waits for signals that the job has not passed, or only with code that lacked them."""
-        waits = (step for _, step in self._unaccepted() if step.kind == "signal" and step.state in ("pending", "done"))
+        """The unasked waits for signals that the job has not passed, or only with code that lacked them."""
+        unasked = [step for _, step in self._unaccepted() if step.kind == "signal" and step.name not in self._asked]
+        waits = [step for step in unasked if step.state in ("pending", "done")]
         return [step for step in waits if not self._history.is_passed(step) or self._marks.binds(SKIPPED, step.name)]
 
     def lost_signal(self) -> str | None:

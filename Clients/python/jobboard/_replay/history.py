@@ -29,6 +29,7 @@ INTERNAL = re.compile(r"\$(version:|schema:|attempt:|refused outcome|retry#|retr
 ANSWER = "$answer:"
 #: Says that a job's earlier runs didn't record their errors. The cluster forgets that at the first hold, attempt or error.
 MARK = "$retry#unrecorded-errors"
+_MUTABLE = frozenset({dict, list})
 
 
 @dataclass(slots=True, eq=False)
@@ -68,7 +69,7 @@ def lacks_mark(job: Job) -> bool:
 
 
 def _has_mark(job: Job) -> bool:
-    return any(step.name == MARK for step in job.steps)
+    return MARK in [step.name for step in job.steps]
 
 
 def step_name(name: str, what: str = "a step's name") -> str:
@@ -87,9 +88,21 @@ def copied(value: Any, what: str) -> Any:
     return values.decode(values.encode(value, what))
 
 
-def value_of(step: Step) -> Any:
-    """The task may change what it gets."""
-    return copied(step.value, "the result") if isinstance(step.value, dict | list) else step.value
+def value_of(step: Step, keys: set[str] | None = None) -> Any:
+    """A copy, since the task may change what it gets. It adds the keys of all its objects to `keys`."""
+    value = step.value
+    return _copy(value, set() if keys is None else keys) if type(value) in _MUTABLE else value
+
+
+def _copy(value: Any, keys: set[str]) -> Any:
+    """Unlike a round trip through JSON, it doesn't read the strings."""
+    value = value.copy()
+    if is_object := type(value) is dict:
+        keys.update(value)
+    for place, part in value.items() if is_object else enumerate(value):
+        if type(part) in _MUTABLE:
+            value[place] = _copy(part, keys)
+    return value
 
 
 class History:

@@ -55,6 +55,13 @@ def member_key(step: Step) -> Hashable:
     return step.kind, step.digest if step.kind == "child" else step.signal
 
 
+def _keys(wait: Step) -> tuple[Hashable, ...]:
+    """Those of the requests that a sleep or a wait for a signal answers."""
+    if wait.kind == "signal" or wait.until is None:
+        return (wait.signal,)
+    return (wait.until - wait.started_on) // _MILLISECOND, wait.until
+
+
 def _shape(race: WaitSpec) -> Shape:
     return [(kind, subject if kind == "signal" else None) for kind, subject in cast(Shape, race.key)]
 
@@ -66,24 +73,34 @@ def members(steps: Mapping[str, Step], name: str) -> Iterator[Step]:
         yield step
 
 
-class _Series:
+class Series:
     """The waits NAME, NAME#2 and so on."""
 
-    def __init__(self, recorded: list[_Recorded]) -> None:
-        self.recorded = {each.number: each for each in recorded}
+    def __init__(self, name: str, *, is_plain: bool) -> None:
+        self.name = name
+        #: No recorded wait has a digest, and the name has no number of its own.
+        self.is_plain = is_plain
+        #: This and the next two are empty until `load`, which a run that asks in the recorded order doesn't need.
+        self.recorded: dict[int, _Recorded] = {}
         #: Several share one if a branch waits after each failure of a step.
         self.by_digest: dict[str, list[_Recorded]] = defaultdict(list)
         self._by_spec: dict[WaitSpec, deque[_Recorded]] = defaultdict(deque)
-        for each in sorted(recorded, key=lambda each: each.number):
-            if each.digest:
-                self.by_digest[each.digest].append(each)
-            for spec in each.specs:
-                self._by_spec[spec].append(each)
         self.used: set[int] = set()
         #: The lowest number that is not used.
         self.position = 1
         #: The branch that has last taken a step which might have been another's.
         self.guessed: dict[WaitSpec, Branch] = {}
+
+    def load(self, recorded: list[_Recorded]) -> None:
+        self.recorded = {each.number: each for each in recorded}
+        for each in sorted(recorded, key=lambda each: each.number):
+            if each.digest:
+                self.by_digest[each.digest].append(each)
+            for spec in each.specs:
+                self._by_spec[spec].append(each)
+
+    def name_of(self, number: int) -> str:
+        return self.name if number == 1 else f"{self.name}#{number}"
 
     def alike(self, spec: WaitSpec) -> list[_Recorded]:
         """The first two recorded waits of this sort that are not used."""
@@ -118,7 +135,7 @@ class Matching:
     def __init__(self, history: History) -> None:
         self._history = history
         self._job = history.job
-        self._series: dict[str, _Series] = {}
+        self._series: dict[str, Series] = {}
 
     @functools.cached_property
     def steps(self) -> dict[str, Step]:
@@ -137,10 +154,8 @@ class Matching:
                 digest = next((each.digest for each in race if each.kind != "child"), None)
             elif step.race or step.kind not in ("signal", "sleep"):
                 continue
-            elif step.kind == "signal" or step.until is None:
-                specs = [WaitSpec(step.kind, step.signal)]
             else:
-                specs = [WaitSpec("sleep", (step.until - step.started_on) // _MILLISECOND), WaitSpec("sleep", step.until)]
+                specs = [WaitSpec(step.kind, key) for key in _keys(step)]
             found[name].append(_Recorded(1, step, specs, digest))
             if match := _NUMBERED.fullmatch(name):
                 found[match[1]].append(_Recorded(int(match[2]), step, specs, digest))
@@ -148,20 +163,39 @@ class Matching:
 
     def name_of_wait(self, name: str, spec: WaitSpec, asking: Asking) -> str | None:
         """None if the step that the wait would get may be another branch's, and the caller can wait to see that."""
-        series = self._series_of(name)
+        series = self.series_of(name)
+        if not asking.has_company and (numbered := self.next_in_turn(series, spec)) is not None:
+            series.use(series.position)
+            return numbered
+        if not series.recorded:
+            series.load(self._recorded.get(name, []))
         # A name like "order#17" that the task has chosen isn't a repeat of "order".
         if match := _NUMBERED.fullmatch(name):
-            self._series_of(match[1]).use(int(match[2]))
+            self.series_of(match[1]).use(int(match[2]))
         if (number := self._number(name, series, spec, asking)) is None:
             return None
-        return name if series.use(number) == 1 else f"{name}#{number}"
+        return series.name_of(series.use(number))
 
-    def _series_of(self, name: str) -> _Series:
+    @functools.cached_property
+    def _names_with_digests(self) -> set[str]:
+        waits = [step for step in self._job.steps if step.digest and step.kind != "child"]
+        names = {step.name.rpartition("[")[0] if step.race else step.name for step in waits}
+        return names | {name.rpartition("#")[0] for name in names}
+
+    def series_of(self, name: str) -> Series:
         if name not in self._series:
-            self._series[name] = _Series(self._recorded.get(name, []))
+            self._series[name] = Series(name, is_plain=not (name in self._names_with_digests or _NUMBERED.fullmatch(name)))
         return self._series[name]
 
-    def _number(self, name: str, series: _Series, spec: WaitSpec, asking: Asking) -> int | None:
+    def next_in_turn(self, series: Series, spec: tuple[str, Hashable]) -> str | None:
+        """For a branch without company: the name at the series' position, if that is free or has just such a wait."""
+        name, (kind, key) = series.name_of(series.position), spec
+        if not series.is_plain or f"{name}[0]" in self.steps:
+            return None
+        step = self.steps.get(name)
+        return name if step is None or (step.kind == kind and not step.race and key in _keys(step)) else None
+
+    def _number(self, name: str, series: Series, spec: WaitSpec, asking: Asking) -> int | None:
         branch = asking.branch
         own = series.by_digest.get(branch.digest or "", ()) if series.by_digest else ()
         if first := next((each for each in own if each.number not in series.used and each.fits(spec)), None):

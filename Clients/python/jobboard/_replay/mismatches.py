@@ -158,13 +158,13 @@ class Mismatches:
 
     @functools.cached_property
     def _open_waits(self) -> list[Step]:
-        """The recorded waits for signals that the job may not have passed.
+        """The recorded waits for signals that the job may not have passed, or none if the run has asked for all.
 
         Only a later wait for a signal, or a later race, proves that a wait was passed. Other steps don't, since changed code
         can record them without asking for the wait.
         """
         waits = [step for step in self._history.job.steps if (step.kind == "signal" or step.race) and step.state != "reopened"]
-        if not waits:
+        if all(step.name in self._asked for step in waits):
             return []
         last = max(reversed(waits), key=lambda step: step.started_on)
         found, is_listed_before = [], True

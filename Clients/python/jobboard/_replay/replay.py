@@ -84,6 +84,37 @@ class Replay:
             self._advance(branch, name)
         return recorded
 
+    def take_done(self, branch: Branch, name: str, kind: str) -> Step | None:
+        """For a branch without company, in a job without unrecorded errors: asks for a step and gives its outcome in one go.
+
+        Unless the step is done and of that kind, it returns None and changes nothing. So do the next two methods.
+        """
+        step = self.history.steps.get(name)
+        if step is None or step.state != "done" or step.kind != kind or step.race or step.referenced:
+            return None
+        if name in self.asked or name in self.versions.names:
+            return None
+        self._taken.add(name)
+        self.asked[name] = branch
+        branch.previous = name
+        if kind == "signal":
+            self.history.received.add(name)
+        self.catching_up.note_given([name], True)
+        return step
+
+    def take_done_wait(self, branch: Branch, name: str, spec: tuple[str, Hashable]) -> Step | None:
+        series = self._matching.series_of(name)
+        if (numbered := self._matching.next_in_turn(series, spec)) is None:
+            return None
+        if (step := self.take_done(branch, numbered, spec[0])) is not None:
+            series.use(series.position)
+        return step
+
+    def take_done_child(self, branch: Branch, name: str, job: NewJob) -> Step | None:
+        step = self.history.steps.get(name)
+        is_equal = step is not None and step.digest is not None and isinstance(job, NewJob) and digests.is_of(job, step.digest)
+        return self.take_done(branch, name, "child") if is_equal else None
+
     def _advance(self, branch: Branch, name: str) -> None:
         branch.previous = name
         if self.later is not None:

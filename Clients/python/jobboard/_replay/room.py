@@ -25,6 +25,14 @@ def _size_of(name: str, value: Any = None, subject: str | None = None) -> int:
     return _OVERHEAD + len(name.encode()) + (len(subject.encode()) if subject else 0) + length
 
 
+def size_of(step: Step) -> int:
+    """The step keeps it, so that it is worked out once for all the runs that get this step."""
+    size: int | None = step.__dict__.get("_size")
+    if size is None:
+        size = step.__dict__["_size"] = _size_of(step.name, step.value, step.child.board if step.child else step.signal)
+    return size
+
+
 class Room:
     def __init__(self, job: Job, step_count: int) -> None:
         self._job = job
@@ -38,11 +46,8 @@ class Room:
     def used(self) -> int:
         """In bytes."""
         if self._bytes < 0:
-            self._bytes = sum(_size_of(each.name, each.value) for each in self._job.signals) + sum(
-                _size_of(each.name, each.value, each.child.board if each.child else each.signal)
-                for each in self._job.steps
-                if each.state != "reopened"
-            )
+            steps = sum([size_of(each) for each in self._job.steps if each.state != "reopened"])
+            self._bytes = steps + sum(_size_of(each.name, each.value) for each in self._job.signals)
         return self._bytes
 
     def _has_room(self, count: int, size: int) -> bool:

@@ -7,11 +7,9 @@ from typing import Any
 
 from jobboard._core import output, values
 from jobboard._core.steps import Answering
-from jobboard._replay.branch import Asking, digest_after
+from jobboard._replay.branch import digest_after
 from jobboard._replay.history import ANSWER, value_of
 from jobboard._replay.marks import stem
-from jobboard._replay.wait import Wait
-from jobboard._workflows.requests import Requests
 from jobboard._workflows.running_step import RunningStep, running_step
 from jobboard._workflows.workflow import Workflow
 from jobboard.errors import InvalidArgument
@@ -84,21 +82,10 @@ class Request:
         return f"<Request {self._wait.name}>"
 
 
-class NextRequest:
-    """One call of `next_request`. It is an ordinary wait for a signal."""
-
-    _wait: Wait | None = None
-
-    def __init__(self, workflow: Workflow, name: str) -> None:
-        self._workflow, self._name = workflow, name
-
-    def ask(self, requests: Requests, asking: Asking, name: str, *limits: Any) -> Wait | None:
-        self._wait = requests.signal(asking, name, None, *limits)
-        return self._wait
-
-    def taken(self) -> Request:
-        assert self._wait is not None
-        workflow = self._workflow
-        with workflow.journal.lock:
-            number = workflow.request_counts[self._name] = workflow.request_counts.get(self._name, 0) + 1
-        return Request(workflow, workflow.journal.history.steps[self._wait.names[0]], number)
+def taken_request(workflow: Workflow, name: str) -> Request:
+    """Right after the caller's branch has waited for a signal of this name."""
+    wait = workflow.suspender.branches.current().previous
+    assert wait is not None
+    with workflow.journal.lock:
+        number = workflow.request_counts[name] = workflow.request_counts.get(name, 0) + 1
+    return Request(workflow, workflow.journal.history.steps[wait], number)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import sys
 import threading
 import time
@@ -46,6 +47,8 @@ class Branches:
         #: When a branch has last asked for a step or got one, by the monotonic clock.
         self.active = time.monotonic()
         self._known: dict[object, Branch] = {}
+        #: Up to two tasks of each event loop. While both last, there is no need to list the others.
+        self._witnesses: dict[object, tuple[Any, ...]] = {}
 
     def current(self) -> Branch:
         key: object
@@ -71,8 +74,30 @@ class Branches:
     def has_company(self, branch: Branch) -> bool:
         """Whether other branches may ask at the same time as this one, which must be the caller."""
         if branch.is_coroutine:
-            return len(self.tasks(running_loop())) > 1
+            return self._has_several_tasks(running_loop())
         return not branch.is_handler or len(self.threads) > 1
+
+    def _has_several_tasks(self, loop: Any) -> bool:
+        pair = self._witnesses.get(loop, ())
+        if len(pair) < 2 or pair[0].done() or pair[1].done():
+            if len(tasks := self.tasks(loop)) < 2:
+                return False
+            self._witnesses[loop] = tuple(itertools.islice(tasks, 2))
+        return True
+
+    def lone(self) -> Branch | None:
+        """The caller's branch, if that has asked before and has no company."""
+        key: object
+        if (loop := running_loop()) is None:
+            if len(self.threads) > 1 or (key := threading.current_thread()) is not self.handler:
+                return None
+        elif (key := sys.modules["asyncio"].current_task(loop)) in self._tasks:
+            if len(self._tasks) > 1:
+                return None
+        elif self._has_several_tasks(loop):
+            return None
+        self.active = time.monotonic()
+        return self._known.get(key)
 
     def possible_threads(self) -> set[threading.Thread]:
         """A task doesn't tell the worker of its threads, so any that has started since the run did may be one."""

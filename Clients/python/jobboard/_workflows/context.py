@@ -20,7 +20,7 @@ from jobboard._tasks.lazy import Lazy
 from jobboard._tasks.parents import Parents
 from jobboard._tasks.run_state import RunState, in_thread
 from jobboard._workflows import emitting
-from jobboard._workflows.answering import NextRequest, Request
+from jobboard._workflows.answering import Request, taken_request
 from jobboard._workflows.journal import Journal
 from jobboard._workflows.open_steps import OpenSteps
 from jobboard._workflows.requests import Requests
@@ -146,24 +146,22 @@ class Context:
 
         If the job ends or continues without answering a request that it has taken, the asker gets `Unanswered`.
         """
-        call = NextRequest(self._workflow, name)
         try:
-            self._workflow.waiting.wait(call.ask, name, timeout, until)
+            self._workflow.waiting.wait(Requests.signal, name, None, timeout, until)
         except TimeoutError:
             return None
-        return call.taken()
+        return taken_request(self._workflow, name)
 
     async def anext_request(
         self, name: str, timeout: values.Duration | None = None, *, until: values.Time | None = None
     ) -> Request | None:
         """`next_request` for coroutines."""
-        call = NextRequest(self._workflow, name)
         async with self._steps:
             try:
-                await self._workflow.waiting.await_(call.ask, name, timeout, until)
+                await self._workflow.waiting.await_(Requests.signal, name, None, timeout, until)
             except TimeoutError:
                 return None
-        return call.taken()
+        return taken_request(self._workflow, name)
 
     def call(self, name: str, job: NewJob, *, detach: bool = False) -> Any:
         """Posts a child, as in `call("label", print_label.job(7))`, and suspends this job until it has the child's result.

@@ -31,6 +31,8 @@ class OpenSteps:
         self._state = state
         #: The last call of each step that this run has begun.
         self.calls: dict[str, StepCall] = {}
+        #: Those that have not ended with a record. No other can be open.
+        self.unrecorded: dict[str, StepCall] = {}
         self._racers: set[object] = set()
 
     def is_racing(self, task: object) -> bool:
@@ -41,7 +43,7 @@ class OpenSteps:
         return task in self._racers
 
     def open(self) -> list[StepCall]:
-        return [step for step in list(self.calls.values()) if step.is_open]
+        return [step for step in list(self.unrecorded.values()) if step.is_open]
 
     async def __aenter__(self) -> None:
         pass
@@ -66,7 +68,7 @@ class OpenSteps:
         return any(step.threads for step in list(self.calls.values()))
 
     def is_any_awaited(self) -> bool:
-        return any(map(self._is_awaited, reversed(list(self.calls.values()))))
+        return any(map(self._is_awaited, reversed(list(self.unrecorded.values()))))
 
     def _is_awaited(self, step: StepCall) -> bool:
         """A thread that the task has given up, as with `asyncio.wait_for`, may never end."""
@@ -84,7 +86,7 @@ class OpenSteps:
         state.has_failed = True
         began = time.monotonic()
         self._awaits_all = True
-        while steps := [step for step in list(self.calls.values()) if self._is_awaited(step)]:
+        while steps := [step for step in list(self.unrecorded.values()) if self._is_awaited(step)]:
             waited = time.monotonic() - began
             if waited > _QUIET_WAIT and not self._has_named_steps:
                 self._has_named_steps = True

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import functools
 import math
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from jobboard._core import constant_keys, values
 from jobboard._core.posts import NewJob, new_jobs
@@ -22,15 +23,27 @@ from jobboard._tasks.run_state import RunState
 from jobboard._workflows.journal import Journal
 from jobboard.errors import InvalidArgument
 
+_PLAIN_DURATIONS = frozenset({int, float, str, timedelta})
+
+
+def end_of(duration: Duration | None, until: Time | None) -> int | datetime | None:
+    """Milliseconds, or the time. Any error is left to the new step, since a recorded one doesn't need them."""
+    if until is None and type(duration) in _PLAIN_DURATIONS:
+        return _plain_end(duration, None)
+    return _end(duration, until)
+
 
 def _end(duration: Duration | None, until: Time | None) -> int | datetime | None:
-    """Milliseconds, or the time. Any error is left to the new step, since a recorded one doesn't need them."""
     with suppress(ValueError):
         if (text := values.timestamp(until, "until")) is None:
             return wait_ms(duration, "duration")
         if (moment := _time(text)).tzinfo is not None:
             return moment  # type: ignore[no-any-return]
     return None
+
+
+#: A loop's sleeps are mostly of one length.
+_plain_end = functools.lru_cache(256)(_end)
 
 
 def _deadline(duration: Duration | None, until: Time | None) -> float:
@@ -55,7 +68,7 @@ class Requests:
         self._replay = journal.replay
 
     def sleep(self, asking: Asking, name: str, duration: Duration | None, until: Time | None) -> Wait | None:
-        wait = self._apply(self._replay.sleep, asking, name, _end(duration, until))
+        wait = self._apply(self._replay.sleep, asking, name, end_of(duration, until))
         return self._with_steps(wait, lambda new: _make_sleep(new, duration, until, "sleep" in self._state.skipped))
 
     def signal(self, asking: Asking, name: str, signal: str | None, timeout: Duration | None, until: Time | None) -> Wait | None:

@@ -9,7 +9,7 @@ import threading
 import time
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractContextManager, nullcontext, suppress
-from typing import Any
+from typing import Any, Protocol
 
 from jobboard import _convert, _integrations
 from jobboard._context import Retry, Suspended
@@ -20,13 +20,13 @@ from jobboard._core.output import VOID
 from jobboard._core.requests import is_proxy_limit
 from jobboard._core.steps import NewStep
 from jobboard._replay.final_errors import FINAL, summary
-from jobboard._replay.history import ANSWER
+from jobboard._replay.history import ANSWER, value_of
 from jobboard._replay.marks import Mark
 from jobboard._replay.wait import Wait
 from jobboard._rules import Exceptions, StepOptions, classes
 from jobboard._tasks.deadlines import Attempt
 from jobboard._tasks.run_state import RunState
-from jobboard._workflows import recorder, step_errors, step_handles, step_options, text_keys
+from jobboard._workflows import recorder, step_errors, step_handles, step_options, step_results
 from jobboard._workflows.branches import Branches
 from jobboard._workflows.journal import Journal
 from jobboard._workflows.running_step import RunningStep, StepTimedOut, running_step, this_thread
@@ -37,6 +37,11 @@ _ATTEMPT_BYTES = 1 << 10
 _ERROR_BYTES = 64 << 10
 #: In a check, a new step waits for this, which no job has.
 _NEVER = "$attempt:"
+
+
+class _Steps(Protocol):
+    calls: dict[str, StepCall]
+    unrecorded: dict[str, StepCall]
 
 
 class StepCall(RunningStep):
@@ -52,12 +57,12 @@ class StepCall(RunningStep):
     pause: str | None = None
     gate: Wait | None = None
 
-    def __init__(self, state: RunState, journal: Journal, branches: Branches, calls: dict[str, StepCall], name: str) -> None:
+    def __init__(self, state: RunState, journal: Journal, branches: Branches, steps: _Steps, name: str) -> None:
         super().__init__(state, journal.lock, name)
         self._finals = state.finals
         self._journal = journal
         self._branches = branches
-        self._calls = calls
+        self._steps = steps
 
     def configure(self, function: Callable[[], Any], returns: Any, keep_on: Exceptions, options: StepOptions) -> None:
         state = self._state
@@ -73,9 +78,10 @@ class StepCall(RunningStep):
         with self._finals.marking():
             self.keep_on = classes(keep_on or (), "keep_on")
             what = f"the result of the step {name!r}"
-            self._type = None if returns is None else _convert.Type(returns, what)
-            if returns is None and state.rules.convert and not step_handles.is_returned_by(function):
-                self._type = _convert.result_of(function, what)
+            if returns is not None:
+                self._type = _convert.Type(returns, what)
+            elif state.rules.convert:
+                self._type = step_results.type_of(function, what)
 
     def __enter__(self) -> StepCall:
         journal, parent = self._journal, self._parent
@@ -93,8 +99,8 @@ class StepCall(RunningStep):
                 raise
             self.is_replayed = found is not None
             # The threads of a try that has failed may still run.
-            self.threads = self._calls.get(self.name, self).threads
-            self._calls[self.name] = self
+            self.threads = self._steps.calls.get(self.name, self).threads
+            self._steps.calls[self.name] = self._steps.unrecorded[self.name] = self
             if parent is not None:
                 parent._inner = (*parent._inner, self)
         if parent is None:
@@ -125,6 +131,8 @@ class StepCall(RunningStep):
             self.has_failed = self._journal.replay.end_step(self.name)
             self._branches.active = time.monotonic()
             self._has_ended = True
+            if not self.has_failed and self._steps.unrecorded.get(self.name) is self:
+                del self._steps.unrecorded[self.name]
         if self._state.deadlines.is_used:
             self._state.deadlines.restart(self.name)
         if self._attempt is not None:
@@ -343,16 +351,14 @@ class StepCall(RunningStep):
             if not self.is_nested:
                 self._journal.apply(self._journal.history.note_raised, [self.name])
             raise step_errors.failure(step) from None
-        # The task gets a copy, which it may change.
-        text = values.encode(step.value, "the result") if isinstance(step.value, dict | list) else b""
-        plain = values.decode(text) if text else step.value
+        if self._type is None:
+            return step_results.plain(step, self._state.app)
+        keys: set[str] = set()
         try:
-            loaded = plain if self._type is None else self._type.load(plain)
+            loaded = self._type.load(value_of(step, keys))
         except Exception as error:
             if self.is_replayed and isinstance(error, InvalidArgument):
                 self._state.hold(str(error))
             self._finals.mark(error)
             raise
-        if step_handles.is_in(text):
-            loaded = step_handles.restored(loaded, self._state.app)
-        return text_keys.guarded(loaded, text) if self._type is None else loaded
+        return step_handles.restored(loaded, keys, self._state.app)

@@ -56,12 +56,11 @@ def stored(result: Any) -> Any:
     return result
 
 
-def is_in(text: bytes) -> bool:
-    """Whether stored JSON may have a reference."""
-    return f'"{_KEY}"'.encode() in text
+def restored(result: Any, keys: set[str], app: Any) -> Any:
+    """`keys`: those of all objects in the stored JSON."""
+    if _KEY not in keys:
+        return result
 
-
-def restored(result: Any, app: Any) -> Any:
     def handle(value: Any) -> Any:
         fields = value.get(_KEY) if isinstance(value, dict) and len(value) == 1 else None
         return JobHandle(app, Job.from_json(fields)) if isinstance(fields, dict) and fields.keys() == {*_FIELDS} else value

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Iterable
 from contextlib import suppress
 from typing import Any
 
@@ -34,16 +35,20 @@ class _TextKeys(dict[Any, Any]):
         return super().setdefault(self._checked(key), default)
 
 
+def _may_be_changed(keys: Iterable[str]) -> bool:
+    return values.may_have_changed_keys(b'"%s":' % '":"'.join(keys).encode(errors="replace"))
+
+
 def _guarded(value: Any) -> Any:
     if not isinstance(value, dict):
         return list(map(_guarded, value)) if isinstance(value, list) else value
     parts = {key: _guarded(part) for key, part in value.items()}
-    return _TextKeys(parts) if values.may_have_changed_keys(values.encode(dict.fromkeys(parts))) else parts
+    return _TextKeys(parts) if _may_be_changed(parts) else parts
 
 
-def guarded(result: Any, text: bytes) -> Any:
-    """`text`: the result as JSON."""
-    if values.may_have_changed_keys(text):
+def guarded(result: Any, keys: set[str]) -> Any:
+    """`keys`: those of all objects in the result."""
+    if _may_be_changed(keys):
         with suppress(RecursionError):
             return _guarded(result)
     return result

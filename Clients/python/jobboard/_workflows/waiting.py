@@ -9,10 +9,12 @@ from typing import TYPE_CHECKING, Any
 
 from jobboard._context import Suspended
 from jobboard._replay.branch import Asking, Branch
+from jobboard._replay.history import value_of
 from jobboard._replay.wait import Wait
 from jobboard._tasks.run_state import in_thread
 from jobboard._workflows.requests import Requests
 from jobboard._workflows.running_step import running_step
+from jobboard._workflows.shortcut import Shortcut
 from jobboard._workflows.suspender import Suspender
 from jobboard._workflows.waiting_threads import WaitingThreads
 from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, TooLarge
@@ -33,15 +35,17 @@ class Waiting:
         self._journal = suspender.journal
         self._branches = suspender.branches
         self._requests = Requests(self._state, self._journal)
+        self.shortcut = Shortcut(self._state, self._journal, self._branches)
         self.threads = WaitingThreads(suspender)
         self._parkings: dict[object, Parking] = {}
 
     def parking(self) -> Parking:
         """For the running event loop."""
-        from jobboard._workflows.parking import Parking
+        if (parking := self._parkings.get(loop := sys.modules["asyncio"].get_running_loop())) is None:
+            from jobboard._workflows.parking import Parking
 
-        loop = sys.modules["asyncio"].get_running_loop()
-        return self._parkings.get(loop) or self._parkings.setdefault(loop, Parking(self._suspender))
+            parking = self._parkings[loop] = Parking(self._suspender)
+        return parking
 
     def checked(self, call: Callable[..., Any], *arguments: Any) -> Any:
         """Cheaper than `marking`, which counts in a long replay."""
@@ -71,7 +75,8 @@ class Waiting:
         self._state.note_request(arguments[0])
         asking = Asking(branch, self._branches.has_company(branch), may_defer)
         wait: Wait | None = self.checked(request, self._requests, asking, *arguments)
-        self._state.deadlines.restart()
+        if self._state.deadlines.is_used:
+            self._state.deadlines.restart()
         self._journal.note_place(self._branches, branch)
         return wait
 
@@ -88,6 +93,8 @@ class Waiting:
         return self._suspender.poller.time_to_linger(wait) if is_free else 0
 
     def wait(self, request: _Request, *arguments: Any) -> list[Any]:
+        if (done := self.shortcut.wait(request, arguments)) is not None:
+            return [value_of(done)]
         branch = self._branches.current()
         # A plain call in a coroutine must not block the event loop.
         may_block = not branch.is_coroutine
@@ -109,6 +116,8 @@ class Waiting:
         return self._results(wait, branch)
 
     async def await_(self, request: _Request, *arguments: Any) -> list[Any]:
+        if (done := self.shortcut.wait(request, arguments)) is not None:
+            return [value_of(done)]
         branch = self._branches.current()
         if (wait := self._ask(request, arguments, branch, may_defer=True)) is None:
             await self.parking().replayed(by_all=True)
@@ -142,7 +151,8 @@ class Waiting:
         # The branch could do nothing with a signal now, and `continue_with` gives back only those that were not received.
         if self._state.is_suspending:
             raise Suspended
-        self._state.deadlines.restart()
+        if self._state.deadlines.is_used:
+            self._state.deadlines.restart()
         self._journal.note_given(wait.deciding, self._branches, branch)
         results: list[Any] = self.checked(self._journal.apply, wait.results)
         return results

@@ -14,6 +14,7 @@ from jobboard._members import Call, Member
 from jobboard._replay.branch import Branch
 from jobboard._rules import Exceptions, StepOptions
 from jobboard._tasks.run_state import RunState
+from jobboard._workflows import step_results
 from jobboard._workflows.branches import Branches
 from jobboard._workflows.holds import HoldJob
 from jobboard._workflows.journal import Journal
@@ -24,6 +25,11 @@ from jobboard._workflows.step import StepCall
 from jobboard._workflows.suspender import Suspender
 from jobboard._workflows.waiting import Waiting
 from jobboard.errors import InvalidArgument, TooLarge
+from jobboard.models import Step
+
+
+def _form(options: StepOptions) -> tuple[object, ...]:
+    return *options, *map(type, options.values())
 
 
 class Workflow:
@@ -42,18 +48,32 @@ class Workflow:
         self._version_lock = threading.Lock()
         #: How many requests the task has got, by their names.
         self.request_counts: dict[str, int] = {}
+        #: The last options of each form that a step has accepted. A recorded step has no use for them but to check them.
+        self._valid_options: dict[tuple[object, ...], StepOptions] = {}
 
     def _step_call(
         self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, options: StepOptions
     ) -> StepCall:
-        step = StepCall(self._state, self.journal, self._branches, self._steps.calls, name)
+        step = StepCall(self._state, self.journal, self._branches, self._steps, name)
         step.configure(function, returns, keep_on, options)
+        if options:
+            self._valid_options[_form(options)] = options
         return step
+
+    def _done_step(
+        self, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions, options: StepOptions
+    ) -> Step | None:
+        if options and self._valid_options.get(_form(options)) != options:
+            return None
+        is_plain = returns is None and not (keep_on or self._state.rules.convert) and callable(function)
+        return self.waiting.shortcut.step(name) if is_plain else None
 
     def _would_skip(self, step: StepCall) -> bool:
         return bool(self.job.steps) and not step.is_nested and self.journal.apply(self.journal.replay.would_skip)
 
     def step(self, name: str, function: Callable[[], Any], *options: Any) -> Any:
+        if (done := self._done_step(name, function, *options)) is not None:
+            return step_results.plain(done, self._state.app)
         while True:
             with self._step_call(name, function, *options) as step:
                 if step.is_due:
@@ -72,6 +92,8 @@ class Workflow:
                 self.waiting.wait(Requests.pause, step.pause)
 
     async def astep(self, name: str, function: Callable[[], Any], *options: Any) -> Any:
+        if (done := self._done_step(name, function, *options)) is not None:
+            return step_results.plain(done, self._state.app)
         import asyncio
 
         while True:
