@@ -1,16 +1,29 @@
-"""A wake does little for each recorded step."""
+"""A wake does little for each recorded step, and waits for nothing that can't happen."""
 
 import asyncio
+import contextvars
 from collections import Counter
 
 import pytest
 from jobboard import current
 from jobboard._core import values
+from jobboard._nodes import TIMEOUT, wait_for
 from jobboard._replay import matching, room
 from jobboard._replay.wait import Wait
+from jobboard._workflows import parking, polling, suspender
 from jobboard._workflows.step import StepCall
 from jobboard.models import Step
-from workflow_support import STYLES, task
+from support import HOUR, working
+from test_workflow_branches import JOINS
+from workflow_support import STYLES, states, task
+
+
+@pytest.fixture
+def without_timeouts(monkeypatch):
+    monkeypatch.setattr(suspender, "_QUIET", HOUR)
+    monkeypatch.setattr(suspender, "_LONG_QUIET", HOUR)
+    monkeypatch.setattr(parking, "_BRANCH_TIMEOUT", HOUR)
+    monkeypatch.setattr(parking, "_GAP_TIMEOUT", HOUR)
 
 
 @pytest.fixture
@@ -24,6 +37,82 @@ def counted(monkeypatch):
         return counts
 
     return count
+
+
+@pytest.mark.parametrize("join", JOINS)
+@pytest.mark.parametrize("has_own_loop", [False, True])
+@pytest.mark.usefixtures("without_timeouts")
+def test_a_run_does_not_wait_for_a_task_that_only_joins_its_branches(app, job_board, direct, join, has_own_loop):
+    async def branch(name):
+        # No later run asks for the inner step, which leaves a gap in the order.
+        await current().astep(f"outer {name}", lambda: current().astep(f"inner {name}", int))
+        return await current().await_for(name)
+
+    async def main():
+        return await join(branch("a"), join(branch("b"), branch("c")))
+
+    handle = app.task(name="t")((lambda: asyncio.run(main())) if has_own_loop else main).post()
+    for name in "cab":
+        job_board.run_until_idle(app)
+        handle.signal(name, name)
+    job_board.run_until_idle(app)
+    assert handle.result(0) == ["a", ["b", "c"]]
+
+
+@pytest.mark.parametrize("way", ["timeout", "member", "thread"])
+@pytest.mark.usefixtures("without_timeouts")
+def test_a_run_waits_for_a_join_that_something_else_may_end(app, job_board, direct, way):
+    @app.task
+    async def joining():
+        run, loop = current(), asyncio.get_running_loop()
+        waits = [asyncio.create_task(run.await_for("never"))]
+
+        def is_waiting():
+            return "never" in states(direct, run.job)
+
+        def later(call):
+            loop.run_in_executor(None, lambda: wait_for(is_waiting) and loop.call_soon_threadsafe(call))
+
+        if way == "timeout":
+            await asyncio.wait(waits, timeout=0.05)
+        elif way == "member":
+            other = loop.create_future()
+            loop.call_later(0.05, other.set_result, None, context=contextvars.Context())
+            await asyncio.wait([*waits, other], return_when=asyncio.FIRST_COMPLETED)
+        else:
+            later(waits[0].cancel)
+            await asyncio.gather(*waits, return_exceptions=True)
+        return "went on"
+
+    handle = joining.post()
+    job_board.run_until_idle(app)
+    assert handle.result(0) == "went on"
+
+
+@pytest.mark.usefixtures("without_timeouts")
+def test_a_long_run_stays_if_a_wait_has_ended_during_its_replay(app, job_board, direct, monkeypatch):
+    runs, woken = [], []
+
+    @app.task
+    async def wide():
+        async def branch(name):
+            await current().await_for(name)
+            woken.append(name)
+
+        runs.append(1)
+        if len(runs) == 2:
+            await asyncio.to_thread(contextvars.Context().run, direct.signal, current().job, "b")
+        await asyncio.gather(*map(branch, "abc"))
+
+    monkeypatch.setattr(polling, "_MANY_STEPS", 3)
+    handle = wide.post()
+    job_board.run_until_idle(app)
+    handle.signal("a")
+    with working(app):
+        wait_for(lambda: "b" in woken)
+        handle.signal("c")
+        handle.result(TIMEOUT)
+    assert len(runs) == 2
 
 
 @STYLES

@@ -105,6 +105,11 @@ class Branches:
         new = {each for each in alive.difference(self._older) if not each.name.startswith(_OWN_THREADS)}
         return (self.threads.copy() & alive) | new
 
+    def has_threads_beside_loop(self) -> bool:
+        """Call it in the event loop. If that is the worker's, a handler's thread only waits for it."""
+        own = threading.current_thread()
+        return not self.possible_threads() <= {own, self.handler if own.name.startswith(_OWN_THREADS) else None}
+
     def is_alone(self, branch: Branch) -> bool:
         """Whether no other branch can be running, not even one that has yet to ask. This one must be the caller."""
         if branch.is_coroutine:

@@ -23,6 +23,7 @@ from jobboard._context import Suspended
 from jobboard._core.running import running
 from jobboard._replay.versions import PREFIX
 from jobboard._replay.wait import Wait
+from jobboard._workflows import joins
 from jobboard._workflows.suspender import Suspender
 
 #: Seconds that a branch may spend between steps. After that it is taken for a background task, which never ends.
@@ -254,13 +255,25 @@ class Parking:
         """Whether a branch is busy between steps, and there is time left to wait for it."""
         if self._gap_seen is not None:
             self._gap_time -= now - self._gap_seen
-        in_steps = {step.task for step in list(self._run.steps.calls.values()) if step.task and step.is_open}
+        in_steps = {step.task for step in self._run.steps.open()}
         is_waiting = self._gap_time > 0 and self._may_any_ask([task for task in self._unparked() if task not in in_steps], now)
-        self._gap_seen = now if is_waiting else None
+        # Finding that out counts too, or many branches with many gaps would take quadratic time.
+        self._gap_time -= (later := time.monotonic()) - now
+        self._gap_seen = later if is_waiting else None
         return is_waiting
 
     def _may_any_ask(self, tasks: list[asyncio.Task[Any]], now: float) -> bool:
-        return bool(tasks) and now - self._run.branches.active < self._run.quiet_time
+        seconds = self._run.branches.active + self._run.quiet_time - now
+        return bool(tasks) and seconds > 0 and not self._are_idle(tasks, seconds)
+
+    def _are_idle(self, tasks: list[asyncio.Task[Any]], seconds: float) -> bool:
+        """Whether these tasks only wait for parked ones, and nothing else of the run can wake them in that time."""
+        run = self._run
+        if run.has_work() or not all(self._behind.values()) or any(future.done() for future in self._parked.values()):
+            return False
+        if not joins.only_join(tasks, run.branches.tasks(self._loop)) or joins.has_timer(self._loop, self._context, seconds):
+            return False
+        return not (run.state.threads or run.branches.has_threads_beside_loop())
 
     def _lacks_place(self) -> bool:
         """Whether a branch waits only to learn when its step was settled."""
@@ -275,8 +288,12 @@ class Parking:
             return False
         if now - run.branches.active > _BRANCH_TIMEOUT:
             return True
+        if not (others := self._unparked()):
+            return True
+        if (now - run.branches.active < run.quiet_time and run.stays()) or self._may_any_ask(others, now):
+            return False
         # If the event loop was held up, a branch may be on its way although its time is over.
-        return not self._may_any_ask(others := self._unparked(), now) and (not others or self._is_calm())
+        return self._is_calm()
 
     def _poll(self, now: float) -> None:
         def poll() -> None:

@@ -44,6 +44,7 @@ class Poller:
         self._send_at = self._read_at = math.inf
         self._interval = _SHORTEST
         self._records = journal.records
+        self._has_polled = False
 
     def open(self, wait: Wait) -> None:
         self._journal.apply(self._replay.block, wait)
@@ -70,7 +71,15 @@ class Poller:
         # The clocks may differ, so a deadline that has passed is tried at growing intervals too.
         pauses = [abs(deadline - time.time()) + _SHORTEST for deadline in journal.history.deadlines()]
         self._read_at = time.monotonic() + min([self._interval, *pauses])
+        self._has_polled = True
         return is_read
+
+    def looks_first(self) -> bool:
+        """Makes a poll due if a run with many steps has had none. A wait may have ended during its replay."""
+        if self._has_polled or not self._order.pending or len(self._journal.history.steps) < _MANY_STEPS:
+            return False
+        self._read_at = 0
+        return True
 
     def _start_early(self) -> None:
         """Lets clocks and children run while the claim goes on. The ending has to deal with any refusal."""

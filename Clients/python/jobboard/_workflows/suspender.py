@@ -67,6 +67,13 @@ class Suspender:
         self._has_woken = True
         woken_in.set(self._token)
 
+    def stays(self) -> bool:
+        """Whether to use the quiet time although all branches wait.
+
+        Waits that end in quick succession would each cost a replay. And the end of one may still prevent a hold.
+        """
+        return self._has_woken or self.poller.looks_first() or self.journal.replay.is_in_doubt
+
     def postpones_waits(self) -> bool:
         """Whether waits that have ended should go on only in the next run, which has the whole time limit again.
 
