@@ -59,12 +59,12 @@ import WireFormat
         let post = Command.post(board: Self.board, jobs: [Self.job(1, "work")])
         _ = try node.exchange([post, Self.next()])
         let parked = node.claim("work")
-        try node.turn([parked])
+        try node.turn([parked, node.claim("work")])
         try node.turn([node.write(.exchange([post, .post(board: Self.board, jobs: [Self.job(2, "other")])]))])
         #expect(node.engine.leader.claims.parked.contains(parked.client))
         #expect(!node.takeReplies().contains { $0.client == parked.client })
         try node.turn([node.post()])
-        #expect(try node.outcome(of: parked).claimedJobs.count == 1)
+        #expect(try node.outcome(of: parked).claimedJobs.count == 1, "it has kept its place")
     }
 
     @Test func `no claim is added while one in flight keeps a ready job from its worker`() throws {

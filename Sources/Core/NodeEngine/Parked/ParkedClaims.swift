@@ -89,9 +89,10 @@ struct ParkedClaims: Sendable {
 
     /// Parks a claim. `overtaken`: jobs are ready, but claims in flight may take all of them.
     mutating func park(_ write: Write, _ want: ClaimNext, overtaken: Bool) {
-        let ticket = nextTicket
+        let ticket = write.ticket > 0 ? write.ticket : nextTicket
         nextTicket += 1
         claims[ticket] = write
+        claims[ticket]?.ticket = 0
         index.insert(ticket, for: write.client)
         deadlines.insert(ParkedDeadline(deadline: write.deadline, ticket: ticket))
         if let key = write.call.key { keyed[key.name, default: SortedPages()].insert(ticket) }
@@ -203,7 +204,9 @@ struct ParkedClaims: Sendable {
     mutating func removeClaim(for job: ExpectedJob) -> Write? {
         guard throttle.minRanks[job.board] == nil, let ticket = firstClaim(on: job.board, fitting: job.name, job.priority)
         else { return nil }
-        return remove(ticket)
+        var write = remove(ticket)
+        write.ticket = ticket
+        return write
     }
 
     private func firstClaim(on board: String, fitting name: String, _ priority: JobPriority) -> UInt64? {

@@ -16,6 +16,8 @@ struct Write: Sendable {
     var resumes = false
     /// For this many of the command's operations, the leader has looked on its disk for the jobs that they name.
     var lookedUp: Int16 = 0
+    /// Its place among the parked claims, which it gets back if the job that it was logged for doesn't come; 0 for none.
+    var ticket: UInt64 = 0
     /// The hash of `Sending.session`.
     var callerSession: SessionKey?
     var chosen: ChosenJobs?
