@@ -57,7 +57,7 @@ import WireFormat
         }
     }
 
-    @Test func `a changed step is sent again, and the oldest jobs are forgotten`() {
+    @Test func `a changed step or an unchanged job is sent again, and the oldest jobs are forgotten`() {
         let time = JobTimestamp(milliseconds: 1)
         let cache = SentSteps(mostBytes: 1000).cache("a")
         func sent(_ number: UInt64, first: UInt8 = 49) -> [Int]? {
@@ -73,8 +73,8 @@ import WireFormat
             }
             return cache.shorten(&job)?.offsets
         }
-        #expect([sent(1), sent(1), sent(1, first: 50)] == [[0, 1], [], [0]])
+        #expect([sent(1), sent(1), sent(1, first: 50)] == [[0, 1], [0, 1], [0]])
         for number in 2...20 as ClosedRange<UInt64> { _ = sent(number) }
-        #expect([sent(20), sent(1, first: 50)] == [[], [0, 1]])
+        #expect([sent(20, first: 51), sent(1, first: 51)] == [[0], [0, 1]])
     }
 }

@@ -21,7 +21,10 @@ final class SentSteps: Sendable {
             key.combine(job.board)
             key.combine(job.id)
             var changes = StepChanges(values.steps)
-            guard let known = sent.replace(key.finalize(), with: changes.checks), !wantsAll else { return changes }
+            // A job that comes again unchanged may never have arrived, or have been given back for lack of its steps.
+            guard let known = sent.replace(key.finalize(), with: changes.checks), !wantsAll, known != changes.checks else {
+                return changes
+            }
             changes.leaveOut(known)
             let lacking = StepList(changes.offsets.map { values.steps[$0] })
             job.changeWorkflow { $0.steps = lacking }
