@@ -3,6 +3,7 @@
 import json
 import shutil
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
@@ -160,6 +161,18 @@ def test_independent_workflows_are_copied_together_and_keep_their_order(pair: tu
     assert [job["uuid"] for job in new.ask("list", "--board", "together")] == jobs
     # All are posted before the first is claimed.
     assert [event["uuid"] for event in new.events("together", start)][: len(jobs)] == jobs
+
+
+def test_a_copy_gets_its_signal_although_a_worker_takes_it_at_once(pair: tuple[Flowing, Flowing]) -> None:
+    old, new = pair
+    job = old.call("jobs", {"name": "order"}, "taken")["uuid"]
+    old.call(f"jobs/{job}/signal", {"name": "ok", "value": 1}, "taken")
+    with ThreadPoolExecutor() as pool:
+        claim = pool.submit(new.call, "claim", {"who": "w", "wait_ms": 20_000}, "taken")
+        wait_for(lambda: new.ask("explain-claim", "--who", "w", "--board", "taken")[0]["waiting_claims"], "the claim")
+        copy_board(old, new, "taken")
+        assert [each["uuid"] for each in claim.result()["jobs"]] == [job]
+    assert [signal["value"] for signal in new.ask("show", job, "--board", "taken")[0]["signals"]] == [1]
 
 
 def copying(old: Flowing, board: str, way: str = "copy") -> tuple[list[str], str]:

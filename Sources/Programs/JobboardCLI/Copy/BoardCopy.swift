@@ -123,7 +123,7 @@ struct BoardCopy {
     private func writeSteps(to target: JobboardClient) async throws -> (answers: [PostedJob], conflicts: Int) {
         var answers: [PostedJob] = []
         if !claims { try await setup?.applyBeforeJobs(to: target) }
-        for step in resumed { try await finish(step) }
+        for step in resumed { try await finish(step, isNew: false) }
         for job in plan.replaced {
             try await trash(job.id, because: nil, in: target)
             try await target.purge(job.id, board: board)
@@ -182,8 +182,8 @@ struct BoardCopy {
     }
 
     /// Gives a posted copy its steps and signals.
-    private func finish(_ step: CopyPlan.Step) async throws {
-        try await writer.write(step.steps, to: step.job.id, trash: (step.isTrashed, step.reason))
+    private func finish(_ step: CopyPlan.Step, isNew: Bool = true) async throws {
+        try await writer.write(step.steps, to: step.job.id, trash: (step.isTrashed, step.reason), isNew: isNew)
     }
 
     /// `conflicts`: the jobs that were left out because of their keys.

@@ -55,9 +55,18 @@ struct StepWriter {
     }
 
     /// Does nothing if the copy is finished, or has been worked on. `trash`: it ends in the trash, for this reason.
-    func write(_ copy: StepCopy?, to id: JobID, trash: (is: Bool, reason: String?)) async throws {
+    /// `isNew`: it has just been posted, so it lacks everything even if a worker has taken it.
+    func write(_ copy: StepCopy?, to id: JobID, trash: (is: Bool, reason: String?), isNew: Bool = false) async throws {
         var job = try await client.job(id, board: board)
-        guard Self.mayBeUnfinished(job) else { return }
+        guard Self.mayBeUnfinished(job) else {
+            guard isNew, let copy, job.state != .trashed else { return }
+            guard !copy.needsClaim, !trash.is else {
+                throw CommandFailure.cannotCopy(
+                    id, "was claimed before it had its steps; stop the workers, cancel and purge the copy, and repeat the command")
+            }
+            for signal in copy.signals { try await send(signal, to: job) }
+            return
+        }
         if let copy, copy.needsClaim {
             // Steps with an order come with their marks of unhandled errors, so the cluster must not guess at those.
             let support: StepSupport =
