@@ -5,7 +5,7 @@ import itertools
 import math
 import random
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from types import SimpleNamespace
 
 from jobboard import errors
@@ -111,7 +111,7 @@ class World:
             self.seen[action[0]] += 1
             self.perform(action)
         core = self.core
-        held = [work.job for work in (*core.waiting, *core.running.values())]
+        held = [work.job for work in (*core.waiting, *core._reading, *core.running.values())]
         held += [ending.claim for ending in core.outbox.waiting + core.outbox.sent]
         assert len(held) == len(self.owed) and self.owed == {job.fence for job in held}, "a claim is leaked or held twice"
         assert len(core.running) <= self.settings.concurrency and self.claims <= self.settings.quota
@@ -132,6 +132,8 @@ class World:
                 self.after(seconds, lambda: self.gathering is action and self.step(self.core.gathered))
             case "start", work:
                 self.start(work)
+            case "read", work:
+                self.after(self.random.choice([0.001, 0.001, 0.3]), lambda: self.serve_read(work))
             case "time_out", work:
                 self.step(self.core.timed_out, work, Abandon(work.job, failure="timeout"))
             case "end", work:
@@ -231,6 +233,7 @@ class World:
                 vars(job.claim).update(lost_claims=job.lost_claims, max_run=None if job.timeout == INF else job.timeout + 15)
                 vars(job.claim).update(max_lost_claims=job.max_lost_claims)
                 works.append(Work(job.claim, job, job.timeout, job.is_async, job.is_urgent))
+                works[-1].is_partial = bool(job.suspensions) and self.random.random() < 0.2
                 if job.claim.max_run:
                     self.after(job.claim.max_run, lambda job=job, claim=job.claim: job.claim is claim and self.overrun(job))
         return works
@@ -260,6 +263,11 @@ class World:
             self.deliver(self.core.claimed, works)
 
         self.after(self.random.choice([0.001, 0.02]), answer)
+
+    def serve_read(self, work):
+        is_read = work.run.claim is work.job and self.random.random() > 0.2
+        self.claims -= not is_read
+        self.step(self.core.was_read, work, replace(work, is_partial=False) if is_read else None)
 
     def serve_report(self):
         endings, count = self.reporting

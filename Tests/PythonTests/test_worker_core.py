@@ -32,7 +32,7 @@ def simulate(seeds):
 def test_no_job_runs_twice_no_claim_leaks_and_no_innocent_job_is_blamed(seeds):
     seen = simulate(range(seeds))
     print(dict(seen))
-    kinds = ("Consume", "Suspend", "Crashed", "time_out", "forget", "retire", "lost", "alone", "delayed")
+    kinds = ("Consume", "Suspend", "Crashed", "time_out", "forget", "retire", "lost", "alone", "delayed", "read")
     assert all(seen[each] for each in kinds)
 
 

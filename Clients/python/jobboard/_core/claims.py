@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 Boards = Mapping[str, int] | Iterable[str]
-_IS_LAST = "_is_last_claim"
+_IS_LAST, _STEP_CHANGES = "_is_last_claim", "_step_changes"
 
 
 class Wanted(TypedDict, total=False):
@@ -60,6 +60,28 @@ def wanted_fields(count: int, wanted: Wanted) -> dict[str, Any]:
     return fields
 
 
+def read_jobs(found: Iterable[Mapping[str, Any]]) -> list[Job]:
+    """For an answer that may have left out the steps in a worker's cache."""
+    read = []
+    for data in found:
+        read.append(job := Job.from_json(data))
+        if "step_changes" in data:
+            vars(job)[_STEP_CHANGES] = data["step_changes"]
+    return read
+
+
+def take_step_changes(job: Job) -> Mapping[str, Any] | None:
+    """Says where the job's `steps` belong among all. None if it has all."""
+    changes: Mapping[str, Any] | None = vars(job).pop(_STEP_CHANGES, None)
+    return changes
+
+
+def read_for_cache(cluster: Cluster, job: Job) -> Call[Job]:
+    """Gets all steps, and the node takes it that the cache has them."""
+    request = Request("GET", jobs.path(cluster, job), {"fresh": True}, steps_cache=cluster.steps_cache)
+    return read_jobs([(yield from calls.send(cluster, request))])[0]
+
+
 def send_claim(cluster: Cluster, job: jobs.JobRef, fields: Mapping[str, Any]) -> Call[Job]:
     request = Request("POST", f"{jobs.path(cluster, job)}/claim", fields, key=calls.new_key())
     operation = values.encode_object({"action": "claim", **jobs.identity(cluster, job), **fields})
@@ -76,16 +98,17 @@ def send_claim_next(cluster: Cluster, fields: Mapping[str, Any], end: float, key
     is_worth_it = not waits or nodes.claims_to_wait <= 0 or not is_repeatable
     # Only the claim's own route refuses a `board` among the caller's keywords.
     if is_worth_it and exchange.is_available(cluster) and "board" not in fields:
-        request = Request("POST", path, fields, key=key, is_repeatable=is_repeatable)
+        request = Request("POST", path, fields, key=key, is_repeatable=is_repeatable, steps_cache=cluster.steps_cache)
         operation = values.encode_object({"action": "claim_next", "board": cluster.board if is_of_one else None, **fields})
         found = (yield from exchange.send(cluster, request, operation, claims=True, is_fenced=is_fenced))["jobs"]
         if found or not waits:
-            return Claimed(list(map(Job.from_json, found)), request.was_repeated)
+            return Claimed(read_jobs(found), request.was_repeated)
         nodes.claims_to_wait = FIRST_WAITS
     request = Request("POST", path, fields, key=key, wait_until=end, is_eager=is_fenced, is_repeatable=is_repeatable)
+    request.steps_cache = cluster.steps_cache
     if found := (yield from calls.send(cluster, request))["jobs"]:
         nodes.claims_to_wait -= 1
-    return Claimed(list(map(Job.from_json, found)), request.was_repeated, request.was_overtaken)
+    return Claimed(read_jobs(found), request.was_repeated, request.was_overtaken)
 
 
 def owner_of(claim: Claim | Job) -> str:

@@ -164,6 +164,8 @@ class Cluster:
 
     #: What its claims promise, if they are a worker's.
     steps_version = 0
+    #: The id of that worker's cache of steps.
+    steps_cache: str | None = None
 
     def __init__(
         self, urls: str | Iterable[str] | None, board: str | None, timeout: values.Duration, credentials: Credentials

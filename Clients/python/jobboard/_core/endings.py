@@ -12,7 +12,7 @@ from typing import Any
 
 from jobboard._core import calls, constant_keys, exchange, jobs, values
 from jobboard._core.calls import Call, Pause, Request
-from jobboard._core.claims import credential, owner_of
+from jobboard._core.claims import credential, owner_of, read_jobs
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.posts import NewJob, new_jobs
 from jobboard._core.requests import is_of_proxy, is_proxy_limit
@@ -260,7 +260,7 @@ def _exchange_batch(
         if isinstance(claimed, JobboardError):
             result.claim_error = claimed
         else:
-            result.jobs += map(Job.from_json, claimed["jobs"])
+            result.jobs += read_jobs(claimed["jobs"])
     rest = []
     for ending, outcome in zip(batch, outcomes, strict=True):
         if outcome is None:
@@ -289,7 +289,7 @@ def _finish_batch(
     """Without an exchange. `uncertain`: the endings that may have taken effect already."""
     for rounds in itertools.count():
         items, wanted = values.encode_array(each._item for each in batch), values.encode_object(claim) if claim else None
-        request = Request("POST", "/v1/finish", {"who": who}, {"jobs": items, "claim": wanted})
+        request = Request("POST", "/v1/finish", {"who": who}, {"jobs": items, "claim": wanted}, steps_cache=cluster.steps_cache)
         try:
             answer = yield from calls.send(cluster, request, timeout=max(end - time.monotonic(), 1))
         except JobboardError as error:
@@ -300,7 +300,7 @@ def _finish_batch(
             else:
                 result.errors |= dict.fromkeys(batch, error)
             return
-        result.jobs += map(Job.from_json, answer["jobs"])
+        result.jobs += read_jobs(answer["jobs"])
         if answer["claim_error"]:
             result.claim_error = JobboardError.from_json(answer["claim_error"])
         for ending, outcome in zip(batch, answer["outcomes"], strict=True):

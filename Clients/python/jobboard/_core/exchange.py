@@ -68,6 +68,7 @@ class Operations(Part):
     #: Where its outcomes begin in the exchange.
     _first = 0
     steps_version = 0
+    steps_cache: str | None = None
     _has_left = _was_refused = False
     #: They were refused as overloaded, which may have been for their key.
     _was_overloaded = False
@@ -81,6 +82,7 @@ class Operations(Part):
         """Returns each operation's outcome or error, or None if it has to take its own route. Retries until `end`."""
         # The header of a worker's claim holds for the whole exchange.
         items, nodes, self.steps_version = self.items, cluster.nodes, cluster.steps_version
+        self.steps_cache = cluster.steps_cache
         is_alone = self.claims and (nodes.has_large_jobs or not nodes.steps_versions <= {self.steps_version})
         check_write()
         results = yield from self._round(cluster, is_alone)
@@ -188,6 +190,9 @@ class _Exchange(Request):
         self.parts = parts if len(parts) == 1 else sorted(parts, key=lambda part: part.claims)
         self.began, self._numbering, self.steps_version = time.monotonic(), cluster.numbering.get(), self.parts[-1].steps_version
         self._has_claim = self.parts[-1].claims
+        # It holds for all claims, and only its own worker can complete their jobs.
+        if self._has_claim and len(caches := {part.steps_cache for part in parts if part.claims}) == 1:
+            self.steps_cache = caches.pop()
         #: Lists of at most one item, which only one caller can take: the turn to send, and the session.
         self.vacancy: list[None] = []
         self._sequence: list[Sequence] = []

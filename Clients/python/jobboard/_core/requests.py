@@ -70,6 +70,8 @@ class Request:
     is_brief: bool = False
     #: The address to try first, instead of the best one.
     first_node: str | None = None
+    #: The id of a worker's cache. The jobs of the answer may lack the steps that it has.
+    steps_cache: str | None = None
     #: An attempt may have had an effect without an answer.
     was_repeated: bool = field(default=False, init=False)
     #: An attempt was given up for another's answer, and may still have an effect.
@@ -122,6 +124,8 @@ class Request:
                 headers["Jobboard-Steps"] = "1"
                 if self.steps_version:
                     headers["Jobboard-Steps-Version"] = str(self.steps_version)
+        if self.steps_cache is not None:
+            headers["Jobboard-Steps-Cache"] = self.steps_cache
         if self.key is not None:
             if not (isinstance(self.key, str) and self.key.isascii() and self.key.isprintable()):
                 raise InvalidArgument("an idempotency key must be a string of visible ASCII characters")

@@ -64,6 +64,8 @@ class Work:
     is_unsupported: bool = False
     #: It is to be gathered, and has no run of its own.
     kind: BatchKind | None = None
+    #: Its job lacks steps, so it has no run. Another takes its place once they are read.
+    is_partial: bool = False
     batch: Batch | None = None
     claimed: float = 0
     told_to_end: float = math.inf
@@ -105,6 +107,8 @@ Action = (
     | tuple[Literal["gather"], float]
     # Answered by `finished`; and at once by `timed_out`, with the handler's stack. A batch gets its run at the start.
     | tuple[Literal["start", "time_out"], Work]
+    # Gets the steps that the cache lacks. Answered by `was_read`.
+    | tuple[Literal["read"], Work]
     # Tells the handler to return; and that its job is being reported though it has not.
     | tuple[Literal["end", "forget"], Work]
     # Asks the supervisor for another process, and says whether this one has a stuck task.

@@ -70,7 +70,7 @@ class BatchingCore(WorkerCore):
     @property
     def _held(self) -> int:
         """The claims that have no ending yet, or a refused one."""
-        alone = sum(work.batch is None for work in self.running.values())
+        alone = sum(work.batch is None for work in self.running.values()) + len(self._reading)
         return alone + len(self.waiting) + len(self.outbox.refused) + self._batches.gathered + self._batches.running
 
     @property

@@ -45,6 +45,8 @@ class WorkerCore:
         self.quarantine, self.names, self.outbox = Quarantine(now), NameFilter(), Outbox("report jobs")
         self._watch = watch.Watch(settings, now)
         self.waiting: deque[Work] = deque()
+        #: The partial ones. Each keeps a slot while its steps are read.
+        self._reading: set[Work] = set()
         #: By the `id` of their job, since a cluster that was re-created hands out the same fences again.
         self.running: dict[int, Work] = {}
         #: Reported already, but their handlers have not returned.
@@ -120,6 +122,17 @@ class WorkerCore:
             self._failures += 1
         return self._advance(now)
 
+    def was_read(self, partial: Work, whole: Work | None, now: float) -> list[Action]:
+        """Without `whole`, the job goes back to the board."""
+        if partial not in self._reading:
+            return []
+        self._reading.remove(partial)
+        # It is counted again if it has a run.
+        self._quota += 1
+        if whole is None:
+            self.outbox.waiting.append(Abandon(partial.job, unstarted=True))
+        return self._take([] if whole is None else [whole], False, now)
+
     def finished(self, work: Work, ending: Ending, began: float, now: float) -> list[Action]:
         if work in self.stuck:
             self.stuck.remove(work)
@@ -164,7 +177,7 @@ class WorkerCore:
 
     @property
     def _is_empty(self) -> bool:
-        return not (self.running or self.waiting or self.outbox)
+        return not (self.running or self.waiting or self._reading or self.outbox)
 
     def _due(self, work: Work) -> float:
         """When a job that is still waiting goes back to the board."""
@@ -174,6 +187,11 @@ class WorkerCore:
         return work.claimed + (self.prefetch.longest_wait(work.job) if self.quarantine.turn is Turn.SHARED else 0)
 
     def _take(self, works: list[Work], was_filtered: bool, now: float) -> list[Action]:
+        if partial := [work for work in works if work.is_partial]:
+            self._reading.update(partial)
+            self._quota -= len(partial)
+            self._actions += [("read", work) for work in partial]
+            works = [work for work in works if not work.is_partial]
         if any(work.is_unsupported for work in works):
             self._stop_with(too_old(), now)
         if (unknown := [work.job for work in works if work.is_unknown]) and self.names.met_unknown(was_filtered, now):
@@ -210,6 +228,8 @@ class WorkerCore:
         if not self.is_over:
             if self.waiting:
                 self._start(now)
+            while self.is_stopping and self._reading:
+                self.outbox.waiting.append(Abandon(self._reading.pop().job, unstarted=True))
             if self.outbox.refused:
                 self.outbox.release(now, is_stopping=self.is_stopping)
             if self.outbox.waiting and not self.outbox.sent:
@@ -237,7 +257,7 @@ class WorkerCore:
         if waiting and not self.running and quarantine.is_needed_by(job := waiting[0].job):
             if job is not quarantine.suspect:
                 quarantine.begin(job, now)
-            if quarantine.turn is Turn.ALONE and len(waiting) == 1 and not self.outbox:
+            if quarantine.turn is Turn.ALONE and len(waiting) == 1 and not (self.outbox or self._reading):
                 quarantine.begin(job, now, is_starting=True)
                 self._run(waiting.popleft(), now)
 
@@ -301,7 +321,7 @@ class WorkerCore:
         if self.is_stopping or self.quarantine.turn is not Turn.SHARED:
             return 0
         extra = self.prefetch.extra(now, is_replacing=is_replacing)
-        taken = len(self.running) + len(self.waiting) + self.outbox.slots(self._settings.concurrency)
+        taken = len(self.running) + len(self.waiting) + len(self._reading) + self.outbox.slots(self._settings.concurrency)
         return int(max(min(self._settings.concurrency + extra - taken, self._quota) - self._claiming - self._replacing, 0))
 
     def _send(self, now: float) -> None:

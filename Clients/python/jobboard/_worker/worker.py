@@ -28,6 +28,7 @@ from jobboard._worker.blame import State
 from jobboard._worker.check import Misfit, Source, find_misfits
 from jobboard._worker.core import MAX_CLAIMS, WorkerCore
 from jobboard._worker.gathering import kind_of
+from jobboard._worker.intake import Intake
 from jobboard._worker.limits import Limits
 from jobboard._worker.names import listed
 from jobboard._worker.prefetch import UNSET, Unset
@@ -150,6 +151,7 @@ class WorkerLoop:
         self._worker, self._supervision, self._client = worker, supervision, worker._app._connection()
         claiming = self._client.using()
         claiming._cluster.promise(STEPS_VERSION)
+        self._intake = Intake(claiming, self._work)
         self._session = claiming.session(worker._who, ttl=settings.ttl, on_lost=self._lost)
         self._wind_ups = workflows.WindUps(self._client)
         self._batch_rules = {name: task._rules for name, task in worker._app.tasks.items() if task._rules.batch}
@@ -218,6 +220,8 @@ class WorkerLoop:
                 self._claims.put(lambda: self._claim(count, wait), calls.backoff(failures) if failures else 0)
             case "fill", name, count:
                 self._fills[0].put(lambda: self._fill(name, count))
+            case "read", work:
+                self._intake.read(work.job, lambda whole: self._tell(self._core.was_read, work, whole), self._fail)
             case ("check_claims",):
                 self._checks.put(self._session._check_claims)
             case ("tick",):
@@ -268,23 +272,20 @@ class WorkerLoop:
         # An isolated run takes its slot while its process starts.
         self._step(self._core.finished, work, ending, work.claimed if run.is_alone else run.began)
 
-    def _works(self, jobs: list[Job]) -> list[Work]:
-        may_wait = self._core.prefetch.is_possible or len(jobs) + len(self._core.running) > self._worker._settings.concurrency
-        works = []
-        for job in jobs:
-            is_unsupported = (job.steps_version or 0) < STEPS_VERSION
-            if job.name in self._batch_rules and (kind := kind_of(job, self._batch_rules[job.name])) is not None:
-                works.append(Work(job, None, math.inf, False, False, False, is_unsupported, kind))
-                continue
-            run = new_run(self._worker._app, Context(job, self._client, self._session))
-            if self._worker._skipped:
-                run.state.skipped = self._worker._skipped
-            if job.steps:
-                run.state.has_free_slot = self._has_free_slot
-            run.state.is_stopping = self._is_stopping
-            is_unknown, is_urgent = run.is_unknown and self._names() is not None, may_wait and self._limits.apply_to(job)
-            works.append(Work(job, run, run.rules.timeout or math.inf, run.is_async, is_urgent, is_unknown, is_unsupported))
-        return works
+    def _work(self, job: Job, count: int) -> Work:
+        """`count`: how many jobs have come with its claim."""
+        is_unsupported = (job.steps_version or 0) < STEPS_VERSION
+        if job.name in self._batch_rules and (kind := kind_of(job, self._batch_rules[job.name])) is not None:
+            return Work(job, None, math.inf, False, False, False, is_unsupported, kind)
+        run = new_run(self._worker._app, Context(job, self._client, self._session))
+        if self._worker._skipped:
+            run.state.skipped = self._worker._skipped
+        if job.steps:
+            run.state.has_free_slot = self._has_free_slot
+        run.state.is_stopping = self._is_stopping
+        may_wait = self._core.prefetch.is_possible or count + len(self._core.running) > self._worker._settings.concurrency
+        is_unknown, is_urgent = run.is_unknown and self._names() is not None, may_wait and self._limits.apply_to(job)
+        return Work(job, run, run.rules.timeout or math.inf, run.is_async, is_urgent, is_unknown, is_unsupported)
 
     def _is_stopping(self) -> bool:
         return min(self._worker._deadline, self._core.deadline) < math.inf
@@ -311,7 +312,7 @@ class WorkerLoop:
         except JobboardError as error:
             self._tell(self._core.claim_failed, error, self._is_registered)
         else:
-            self._tell(self._core.claimed, self._works(jobs))
+            self._tell(self._core.claimed, self._intake.works(jobs))
 
     def _fill(self, name: str, count: int) -> None:
         assert isinstance(self._core, BatchingCore)
@@ -321,7 +322,7 @@ class WorkerLoop:
             # The next ordinary claim meets the same problem, and handles it.
             logs.log.debug("can't fill a batch of %s: %s", name, error)
             jobs = []
-        self._tell(self._core.filled, self._works(jobs))
+        self._tell(self._core.filled, self._intake.works(jobs))
 
     def _register(self) -> None:
         who = self._client._transport.run(calls.worker_name(self._client._cluster, self._worker._who))
@@ -341,6 +342,7 @@ class WorkerLoop:
         for ending in endings:
             if (ending._lost_signals or ending._signal_warning) and ending not in finished.errors:
                 workflows.warn_of_signals(ending)
+        self._intake.cache.drop_ended(each for each in endings if each not in finished.errors)
         self._wind_ups.add_refused(endings, finished.errors, [job for work in self._core.stuck.copy() for job in work.jobs])
         self._wind_ups.send()
         instead: list[Ending] = []
@@ -355,4 +357,4 @@ class WorkerLoop:
                 room -= other._refusals == 1
             if isinstance(error, calls.DENIED) and not ending._is_refused_by(error):
                 self._fail(error)
-        self._tell(self._core.reported, finished.errors, instead, self._works(finished.jobs))
+        self._tell(self._core.reported, finished.errors, instead, self._intake.works(finished.jobs))
