@@ -1,23 +1,20 @@
 """Client, tasks and worker for jobboard, a replicated job board."""
 
-from importlib import import_module
-from typing import TYPE_CHECKING, Any
-
-from jobboard import errors, models
-from jobboard._client import Client, Session
-from jobboard._core.endings import Abandon, Consume, Ending, Finished, Trash
-from jobboard._core.flow import ScheduleOptions
-from jobboard._core.posts import JobOptions, NewJob, Post
-from jobboard._core.steps import NewStep
-from jobboard._core.workflows import Suspend
-from jobboard.errors import JobboardError, JobCancelled, JobFailed
-from jobboard.models import Book, Claim, Entry, Event, Job, Rate
+# Type checkers know the name, and `typing` is slow to import.
+TYPE_CHECKING = False
 
 if TYPE_CHECKING:
+    from jobboard import errors, models
     from jobboard._app import App, Task
     from jobboard._async_client import AsyncClient as AsyncClient
     from jobboard._async_client import AsyncSession as AsyncSession
+    from jobboard._client import Client, Session
     from jobboard._context import Reject, Retry, Suspended
+    from jobboard._core.endings import Abandon, Consume, Ending, Finished, Trash
+    from jobboard._core.flow import ScheduleOptions
+    from jobboard._core.posts import JobOptions, NewJob, Post
+    from jobboard._core.steps import NewStep
+    from jobboard._core.workflows import Suspend
     from jobboard._handle import JobHandle
     from jobboard._members import Call, Sleep, WaitFor
     from jobboard._rules import Backoff, StepOptions, TaskOptions
@@ -25,15 +22,47 @@ if TYPE_CHECKING:
     from jobboard._workflows.answering import Request
     from jobboard._workflows.context import Context, current
     from jobboard._workflows.log_handler import LogHandler
+    from jobboard.errors import JobboardError, JobCancelled, JobFailed
+    from jobboard.models import Book, Claim, Entry, Event, Job, Rate
 else:
+    import _thread
+    import os
+    from importlib import import_module
 
-    def __getattr__(name: str) -> Any:
-        # aiohttp is optional, and a program that only needs the client should start quickly.
-        workflows = ("_workflows.log_handler", "_workflows.answering", "_workflows.context")
-        tasks = ("_members", "_rules", "_context", *workflows, "_handle", "_app", "_worker.worker")
-        for module in ("_async_client",) if name in ("AsyncClient", "AsyncSession") else tasks if name in __all__ else ():
-            if name in (names := vars(import_module(f"jobboard.{module}"))):
-                return globals().setdefault(name, names[name])
+    #: A name is imported at its first use, so a program pays only for the parts that it needs, and aiohttp is optional.
+    _NAMES = {
+        "_app": "App Task",
+        "_async_client": "AsyncClient AsyncSession",
+        "_client": "Client Session",
+        "_context": "Reject Retry Suspended",
+        "_core.endings": "Abandon Consume Ending Finished Trash",
+        "_core.flow": "ScheduleOptions",
+        "_core.posts": "JobOptions NewJob Post",
+        "_core.steps": "NewStep",
+        "_core.workflows": "Suspend",
+        "_handle": "JobHandle",
+        "_members": "Call Sleep WaitFor",
+        "_rules": "Backoff StepOptions TaskOptions",
+        "_worker.worker": "Worker",
+        "_workflows.answering": "Request",
+        "_workflows.context": "Context current",
+        "_workflows.log_handler": "LogHandler",
+        "errors": "JobboardError JobCancelled JobFailed",
+        "models": "Book Claim Entry Event Job Rate",
+    }
+    #: A fork waits for it. The child could never import a module that another thread was in the middle of.
+    _importing = _thread.RLock()
+    if hasattr(os, "register_at_fork"):
+        os.register_at_fork(
+            before=_importing.acquire, after_in_parent=_importing.release, after_in_child=_importing._at_fork_reinit
+        )
+
+    def __getattr__(name: str) -> object:
+        for module, names in _NAMES.items():
+            if name in names.split() or (name == module and name in __all__):
+                with _importing:
+                    found = import_module(f"jobboard.{module}")
+                return found if name == module else globals().setdefault(name, getattr(found, name))
         raise AttributeError(f"module 'jobboard' has no attribute {name!r}")
 
     def __dir__() -> list[str]:

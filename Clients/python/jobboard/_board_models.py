@@ -10,7 +10,7 @@ from typing import Any, Literal
 from jobboard._model import _TIME, Model, _many, _read, _seconds, _time
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Pause(Model):
     name: str | None
     posts: bool = field(metadata=_read(bool, "in"))
@@ -20,7 +20,7 @@ class Pause(Model):
     until: datetime | None = field(metadata=_TIME)
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class BoardSettings(Model):
     """None stands for the cluster's default."""
 
@@ -35,7 +35,7 @@ class BoardSettings(Model):
     max_bytes: int | None = None
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Board(Model):
     """A list of boards omits `pauses` and `settings`."""
 
@@ -62,7 +62,7 @@ class Board(Model):
     bytes: int | None = None
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False, repr=False)
 class Rate(Model):
     """`count` claims in each period `per`, evenly spaced. After a quiet time, `burst` may come at once."""
 
@@ -71,7 +71,7 @@ class Rate(Model):
     burst: int | None = None
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class GroupPolicy(Model):
     """Holds for each group that matches `pattern` separately; with `together`, it is a shared limit for their sum."""
 
@@ -84,7 +84,7 @@ class GroupPolicy(Model):
     together: bool = False
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Group(Model):
     """`limited_by` is why it must wait: group_limit, group_rate, group_order, group_paused, shared_limit or shared_rate."""
 
@@ -101,7 +101,7 @@ class Group(Model):
     pause_reason: str | None = None
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class ScheduleOutcome(Model):
     """How an attempt at a schedule's job ended."""
 
@@ -110,7 +110,7 @@ class ScheduleOutcome(Model):
     time: datetime = field(metadata=_TIME)
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Schedule(Model):
     """`live` counts its unclaimed and claimed jobs. `problem` says why the node can't compute its times."""
 
@@ -135,7 +135,7 @@ class Schedule(Model):
     last_success: datetime | None = field(default=None, metadata=_TIME)
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class ScheduleTimes(Model):
     """`warning` is set if the expression may not mean what its author thinks."""
 
@@ -143,7 +143,7 @@ class ScheduleTimes(Model):
     warning: str | None
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class BulkNotice(Model):
     """A warning or a refusal that one job of a bulk operation gets."""
 
@@ -154,7 +154,7 @@ class BulkNotice(Model):
     more: int
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class SessionSummary(Model):
     session: int
     who: str
@@ -164,7 +164,7 @@ class SessionSummary(Model):
     silent: float | None = field(metadata=_seconds("silent_ms"))
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Entity(Model):
     kind: str
     name: str

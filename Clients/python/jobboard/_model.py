@@ -15,8 +15,19 @@ _Layout = tuple[dict[str, Any], list[tuple[str, str, _Convert]]]
 _LAYOUTS: dict[type, _Layout] = {}
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False, repr=False)
 class Model:
+    # All models share these three, since `dataclass` would compile them for each one at every import.
+    def __eq__(self, other: object) -> bool:
+        return _values(self) == _values(other) if isinstance(other, Model) and type(other) is type(self) else NotImplemented
+
+    def __hash__(self) -> int:
+        return hash(_values(self))
+
+    def __repr__(self) -> str:
+        shown = (f"{each.name}={getattr(self, each.name)!r}" for each in fields(self) if each.repr)
+        return f"{type(self).__qualname__}({', '.join(shown)})"
+
     @classmethod
     def from_json(cls: type[_M], data: Mapping[str, Any]) -> _M:
         """Ignores unknown keys, which a newer server may add."""
@@ -32,6 +43,10 @@ class Model:
         model = object.__new__(cls)
         object.__setattr__(model, "__dict__", values)
         return model
+
+
+def _values(model: Model) -> tuple[Any, ...]:
+    return tuple([getattr(model, name) for name in model.__dataclass_fields__])
 
 
 def _layout(cls: type[Model]) -> _Layout:

@@ -9,7 +9,7 @@ from typing import Any, Literal
 from jobboard._model import _TIME, Model, _many, _read
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Entry(Model):
     """One entry of a job's output.
 
@@ -43,7 +43,7 @@ class Entry(Model):
         return is_related and (self.void_from or 0) <= other.position < self.position
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class OutputPage(Model):
     """Pass `cursor` as `after` to continue."""
 
@@ -51,7 +51,7 @@ class OutputPage(Model):
     cursor: int
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Answer(Model):
     """What has become of a request. `value` is the answer, or the reason for a refusal."""
 

@@ -29,7 +29,7 @@ State = Literal["UNCLAIMED", "CLAIMED", "COMPLETE", "TRASHED"]
 Priority = Literal["VERY_HIGH", "HIGH", "NORMAL", "LOW", "VERY_LOW"]
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False, repr=False)
 class Book(Model):
     """A reference to a logbook."""
 
@@ -37,7 +37,7 @@ class Book(Model):
     name: str
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False, repr=False)
 class Claim(Model):
     """Proves ownership of a job. A claimed `Job` is accepted wherever a `Claim` is."""
 
@@ -47,7 +47,7 @@ class Claim(Model):
     fence: int
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class JobLink(Model):
     """A parent or a child, which may be on another board."""
 
@@ -55,7 +55,7 @@ class JobLink(Model):
     board: str
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Step(Model):
     """`value` is the result, the kept error, the signal's value, or the child's result or failure."""
 
@@ -91,7 +91,7 @@ class Step(Model):
     request: str | None = None
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Signal(Model):
     """One that no wait has taken yet."""
 
@@ -102,7 +102,7 @@ class Signal(Model):
     request: str | None = None
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Suspension(Model):
     """A job waits for `count` steps, of which `step` is the first. Unless `all` is true, any one of them wakes it."""
 
@@ -112,7 +112,7 @@ class Suspension(Model):
     all: bool
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Hold(Model):
     """Why a worker couldn't go on with a job, and how often in a row."""
 
@@ -121,7 +121,7 @@ class Hold(Model):
     count: int
 
 
-@dataclass(frozen=True, kw_only=True, repr=False)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Job(Model):
     """A job at the time of the answer. If `gone` is true, only its identity, state, owner and fence are known."""
 
@@ -216,7 +216,7 @@ class Job(Model):
         return hash((self.board, self.uuid))
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class LostRange(Model):
     """Event positions whose finished jobs no node has any more. Searches and bulk purges skip them."""
 
@@ -224,7 +224,7 @@ class LostRange(Model):
     last: int
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class JobPage(Model):
     """`cursor` is None on the last page. `position` is the last event that the page reflects."""
 
@@ -237,7 +237,7 @@ class JobPage(Model):
     unreadable: int = 0
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Event(Model):
     """`uuid` is None for an event of a whole board."""
 
@@ -260,7 +260,7 @@ class Event(Model):
     tags: tuple[str, ...] = field(default=(), metadata=_read(tuple))
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class EventPage(Model):
     """Pass `cursor` as `start` to continue."""
 
@@ -268,7 +268,7 @@ class EventPage(Model):
     cursor: str
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class History(Model):
     """`complete` is false if earlier events were discarded or cut off."""
 
@@ -278,7 +278,7 @@ class History(Model):
     may_be_outdated: bool = False
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class WaitReason(Model):
     reason: str
     until: datetime | None = field(metadata=_TIME)
@@ -297,7 +297,7 @@ class WaitReason(Model):
     name: str | None = None
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Explanation(Model):
     verdict: str
     reasons: tuple[WaitReason, ...] = field(default=(), metadata=_many(WaitReason))
@@ -310,7 +310,7 @@ class Explanation(Model):
     purge_warnings: tuple[str, ...] = field(default=(), metadata=_read(tuple))
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class ClaimExplanation(Model):
     job: Job | None = field(metadata=_read(Job.from_json))
     reasons: tuple[WaitReason, ...] = field(default=(), metadata=_many(WaitReason))
@@ -319,7 +319,7 @@ class ClaimExplanation(Model):
     last_claim: datetime | None = field(metadata=_TIME)
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class BulkOperation(Model):
     id: int
     board: str
@@ -345,7 +345,7 @@ class BulkOperation(Model):
     partly_checked: bool = False
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class BulkPreview(Model):
     examined: int
     matched: int

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import os
-import ssl
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 
-from jobboard._core.security import Security, tls_reason
+from jobboard._core.security import Security, is_of_tls, tls_reason
 
 
 @dataclass
@@ -63,8 +62,8 @@ class NoReply:
 
     @staticmethod
     def of(error: BaseException, was_sent: bool) -> NoReply:
-        if isinstance(error, ssl.SSLError):
-            return NoReply(tls_reason(error), was_sent, isinstance(error, ssl.SSLCertVerificationError))
+        if is_of_tls(error):
+            return NoReply(tls_reason(error), was_sent, is_of_tls(error, "SSLCertVerificationError"))
         if isinstance(error, ConnectionError) and error.errno:
             return NoReply(os.strerror(error.errno).lower(), was_sent)
         return NoReply("timed out" if isinstance(error, TimeoutError) else str(error), was_sent)

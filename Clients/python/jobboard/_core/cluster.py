@@ -18,7 +18,7 @@ from jobboard._core.numbering import Numbering
 from jobboard._core.pace import Downloads, Pace
 from jobboard._core.proxies import proxy_for
 from jobboard._core.running import running
-from jobboard._core.security import Credentials, Security, without_tokens
+from jobboard._core.security import Credentials, Security, load_tls, without_tokens
 from jobboard._core.shortcut import Shortcut
 from jobboard.errors import InvalidArgument
 from jobboard.models import Claim, Job
@@ -69,6 +69,8 @@ class Nodes:
                 raise InvalidArgument(f"{rule}, so the URL must start with https://, unlike {url}")
         if not self.urls:
             raise InvalidArgument("at least one node's URL is required")
+        if any(url.startswith("https://") for url in self.urls):
+            load_tls()
         self.current = self.urls[0]
         #: Where calls begin while `current` is silent, for as long as it answers.
         self._detour: str | None = None

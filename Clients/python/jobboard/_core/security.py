@@ -7,14 +7,17 @@ import functools
 import logging
 import os
 import re
-import ssl
 import stat
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass
-from pathlib import Path
+from typing import TYPE_CHECKING
 
 from jobboard._core.proxies import Proxy
 from jobboard.errors import InvalidArgument
+
+if TYPE_CHECKING:
+    import ssl
 
 File = str | os.PathLike[str]
 
@@ -42,7 +45,7 @@ class _WatchedFile:
         # One value, so that threads never pair a content with the stamp of another.
         self._latest = _stamp(path), load(path)
         # The process may change its folder. Links stay unresolved, since Kubernetes replaces a file by changing a link.
-        self._path = os.fspath(Path(path).absolute())
+        self._path = path if os.path.isabs(path) else os.path.join(os.getcwd(), path)
         self._problem: str | None = None
 
     @property
@@ -109,8 +112,20 @@ class Security:
         return self._replacements
 
 
+def load_tls() -> None:
+    """For a new client that needs the slow module. A request may be in a signal handler, or in a thread beside a fork."""
+    import ssl  # noqa: F401
+
+
+def is_of_tls(error: BaseException, kind: str = "SSLError") -> bool:
+    """`isinstance` for a class of `ssl`, which a client without TLS doesn't import."""
+    return isinstance(error, getattr(sys.modules.get("ssl"), kind, ()))
+
+
 @functools.lru_cache(maxsize=16)
 def tls_context(authorities: str | None) -> ssl.SSLContext:
+    import ssl
+
     if authorities == "":
         # The default context would trust the system's instead.
         raise ValueError("no authorities")
@@ -119,8 +134,10 @@ def tls_context(authorities: str | None) -> ssl.SSLContext:
     return context
 
 
-def tls_reason(error: ssl.SSLError) -> str:
+def tls_reason(error: BaseException) -> str:
     """One line, without OpenSSL's codes."""
+    import ssl
+
     if isinstance(error, ssl.SSLCertVerificationError):
         cause = error.verify_message.rstrip(".")
         return f"{cause}; is the CA file missing or wrong?" if error.verify_code in _UNKNOWN_AUTHORITY else cause
@@ -153,7 +170,7 @@ def _load_authorities(path: str) -> str:
     authorities = _read(path, "CA file").encode("ascii", "ignore").decode()
     try:
         tls_context(authorities)
-    except (ssl.SSLError, ValueError):
+    except (OSError, ValueError):
         raise InvalidArgument(f"the CA file {path} has no valid PEM certificate") from None
     return authorities
 

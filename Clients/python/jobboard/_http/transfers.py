@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import socket
-import ssl
 import struct
 import sys
 import time
@@ -11,6 +10,7 @@ from contextlib import suppress
 
 from jobboard._core.attempts import Attempt
 from jobboard._core.flights import Flight
+from jobboard._core.security import is_of_tls
 
 _PIECE = 64 << 10
 
@@ -47,7 +47,9 @@ class Transfer(Flight):
                 self._sent += connection.send(message[self._sent : self._sent + _PIECE])
                 if len(message) > _PIECE:
                     self.measure()
-        except (ConnectionError, ssl.SSLEOFError):
+        except OSError as error:
+            if not (isinstance(error, ConnectionError) or is_of_tls(error, "SSLEOFError")):
+                raise
             # A server may refuse a request without reading all of it.
             self.is_whole = False
 
