@@ -12,9 +12,10 @@ from jobboard import errors
 from jobboard._core.endings import Abandon, Consume
 from jobboard._core.workflows import Suspend
 from jobboard._worker import quarantine
-from jobboard._worker.actions import Activity, Work, WorkerSettings
+from jobboard._worker.actions import Activity, Work
 from jobboard._worker.core import WorkerCore
 from jobboard._worker.crashes import Crashed
+from jobboard._worker.settings import WorkerSettings
 from jobboard._worker.turns import Turn
 from jobboard.models import Job
 

@@ -10,9 +10,9 @@ import signal
 from collections import Counter
 from dataclasses import dataclass, replace
 
-from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, Running, Snapshot, State
 from jobboard._worker.pool import Pool
+from jobboard._worker.settings import WorkerSettings
 from jobboard._worker.turns import Turn, TurnRequest
 
 #: Seconds: the longest time between steps, that giving jobs back takes, and that a run has faults.

@@ -7,10 +7,10 @@ import random
 import pytest
 from jobboard._core.endings import Consume
 from jobboard._rules import Rules
-from jobboard._worker.actions import Activity, Work, WorkerSettings
+from jobboard._worker.actions import Activity, Work
 from jobboard._worker.batching_core import BatchingCore
-from jobboard._worker.core import MAX_CLAIMS
 from jobboard._worker.gathering import kind_of
+from jobboard._worker.settings import MAX_CLAIMS, WorkerSettings
 from jobboard._worker.turns import Turn
 from jobboard.models import Job
 

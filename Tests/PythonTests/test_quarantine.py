@@ -9,8 +9,9 @@ from dataclasses import dataclass
 import pytest
 from jobboard._core.endings import Consume
 from jobboard._worker import quarantine
-from jobboard._worker.actions import Activity, Work, WorkerSettings
+from jobboard._worker.actions import Activity, Work
 from jobboard._worker.core import WorkerCore
+from jobboard._worker.settings import WorkerSettings
 from jobboard._worker.turns import TurnRequest, Turns
 from jobboard.models import Job
 

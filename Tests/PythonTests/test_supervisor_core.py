@@ -5,9 +5,9 @@ import signal
 from collections import Counter
 
 import pytest
-from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, Snapshot, State
 from jobboard._worker.pool import Pool
+from jobboard._worker.settings import WorkerSettings
 from jobboard._worker.turns import TurnRequest
 from supervision_simulation import World
 

@@ -8,8 +8,9 @@ import jobboard
 import pytest
 from jobboard import errors
 from jobboard._nodes import TIMEOUT, wait_for
-from jobboard._worker.actions import Work, WorkerSettings
+from jobboard._worker.actions import Work
 from jobboard._worker.core import WorkerCore
+from jobboard._worker.settings import WorkerSettings
 from jobboard._worker.turns import Turn
 from jobboard.models import Job
 from support import operations, working

@@ -5,7 +5,7 @@ from collections import Counter
 
 import pytest
 from jobboard._worker import core, quarantine, watch
-from jobboard._worker.actions import WorkerSettings
+from jobboard._worker.settings import WorkerSettings
 from simulated_worker import World
 
 

@@ -62,7 +62,6 @@ from collections.abc import Sequence
 from typing import NoReturn
 
 import jobboard
-from jobboard._app import App
 from jobboard._core.security import without_tokens
 from jobboard._core.visible import visible
 from jobboard._worker import command, logs
@@ -90,7 +89,7 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _load(target: str) -> App:
+def _load(target: str) -> jobboard.App:
     name, _, attribute = target.partition(":")
     name = os.path.normpath(name).removesuffix(".py").replace(os.sep, ".")
     if not all(name.split(".")):
@@ -103,7 +102,7 @@ def _load(target: str) -> App:
         if not f"{name}.".startswith(f"{error.name}."):
             raise
         raise InvalidArgument(f"no module named {name!r} is installed or in {os.getcwd()}") from None
-    apps = {key: value for key, value in vars(module).items() if isinstance(value, App)}
+    apps = {key: value for key, value in vars(module).items() if isinstance(value, jobboard.App)}
     if not attribute and len({id(app) for app in apps.values()}) == 1:
         return next(iter(apps.values()))
     if attribute not in apps:
@@ -122,11 +121,11 @@ def main(arguments: Sequence[str] | None = None) -> int:
         # Also for other clients that the tasks create.
         os.environ["JOBBOARD_URL"] = options.url
 
-    def load() -> App:
+    def load() -> jobboard.App:
         app = _load(options.app)
         if options.url is not None:
             app._urls, app._client = options.url, None
-        if not app.tasks and type(app) is App:
+        if not app.tasks and type(app) is jobboard.App:
             raise InvalidArgument(f"{options.app} has no tasks; import the modules that define them")
         return app
 

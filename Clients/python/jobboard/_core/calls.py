@@ -5,7 +5,6 @@ from __future__ import annotations
 import logging
 import math
 import os
-import random
 import time
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -14,6 +13,7 @@ from typing import Any, TypeVar
 from jobboard._core import hedging, history, silence, values
 from jobboard._core.attempts import Attempt, Reply, Signal, Wait, Where
 from jobboard._core.cluster import Cluster, default_name
+from jobboard._core.durations import backoff as backoff
 from jobboard._core.requests import DENIED as DENIED
 from jobboard._core.requests import LASTING, is_of_proxy, read_answer
 from jobboard._core.requests import TRANSIENT as TRANSIENT
@@ -62,10 +62,6 @@ Stream = Iterator[Call[list[T]]]
 def deadline(wait: values.Duration | None, what: str = "wait") -> float:
     """When a wait that starts now ends. None waits forever."""
     return math.inf if wait is None else time.monotonic() + values.seconds(wait, what)
-
-
-def backoff(failures: int, longest: float = 1.0) -> float:
-    return min(longest, 0.02 * (1 << min(failures, 20))) * random.uniform(0.5, 1)
 
 
 def send(cluster: Cluster, request: Request, *, timeout: float | None = None, attempt: float | None = None) -> Call[Any]:

@@ -1,8 +1,12 @@
-"""Reads durations as Docs/Values.md spells them. Tests/durations.json keeps this in step with the server and the console."""
+"""Reads durations as Docs/Values.md spells them, and chooses those between retries.
+
+Tests/durations.json keeps the reading in step with the server and the console.
+"""
 
 from __future__ import annotations
 
 import math
+import random
 import re
 
 from jobboard.errors import InvalidArgument
@@ -47,3 +51,7 @@ def parse(text: str) -> float:
 
 def _refusal(text: str, reason: str) -> InvalidArgument:
     return InvalidArgument(f"{text!r} is not a duration: {reason}")
+
+
+def backoff(failures: int, longest: float = 1.0) -> float:
+    return min(longest, 0.02 * (1 << min(failures, 20))) * random.uniform(0.5, 1)

@@ -1,4 +1,4 @@
-"""What the worker's core knows of its settings and jobs, and what it asks its threads to do."""
+"""What the worker's core knows of its jobs, and what it asks its threads to do."""
 
 from __future__ import annotations
 
@@ -9,25 +9,6 @@ from typing import Any, Literal, NamedTuple
 
 from jobboard._core.endings import Consume, Ending
 from jobboard.models import Job
-
-
-@dataclass(frozen=True)
-class WorkerSettings:
-    concurrency: int
-    ttl: float
-    grace: float
-    until_idle: float | None
-    #: None adapts it to the tasks.
-    prefetch: int | None = None
-    processes: int = 1
-    #: After how many jobs and beyond how many bytes a process is replaced.
-    quota: float = math.inf
-    memory: float = math.inf
-    #: The process can be replaced. In a program's own process, no thread can be ended.
-    is_supervised: bool = False
-    #: An earlier process has reached the cluster, so an outage is no wrong setting.
-    is_replacement: bool = False
-
 
 #: The name, the size and the wait that the jobs of one batch have in common.
 BatchKind = tuple[str, int, float]

@@ -6,9 +6,10 @@ import math
 from collections.abc import Iterable, Mapping
 
 from jobboard._core.endings import Abandon, Ending
-from jobboard._worker.actions import Action, Activity, Batch, Work, WorkerSettings
-from jobboard._worker.core import MAX_CLAIMS, WorkerCore
+from jobboard._worker.actions import Action, Activity, Batch, Work
+from jobboard._worker.core import WorkerCore
 from jobboard._worker.gathering import Gatherer
+from jobboard._worker.settings import MAX_CLAIMS, WorkerSettings
 from jobboard._worker.turns import Turn
 from jobboard._worker.watch import LONG_RUN
 from jobboard.errors import JobboardError

@@ -10,10 +10,11 @@ from jobboard import _integrations
 from jobboard._client import Client, Session
 from jobboard._tasks.run_state import RunState
 from jobboard._worker import processes
-from jobboard._worker.actions import Work, WorkerSettings
+from jobboard._worker.actions import Work
 from jobboard._worker.blame import Exit, State
 from jobboard._worker.isolation import Isolation
 from jobboard._worker.processes import REPLACEMENT, Command, Role
+from jobboard._worker.settings import WorkerSettings
 from jobboard._worker.shared_status import SharedStatus
 
 

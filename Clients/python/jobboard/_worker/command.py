@@ -13,28 +13,28 @@ import sys
 import time
 from argparse import Namespace
 from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import TYPE_CHECKING
 
-from jobboard._app import App
 from jobboard._core import durations, running
-from jobboard._core.calls import DENIED, TRANSIENT
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE, _load_authorities, _load_token
 from jobboard._core.visible import visible
-from jobboard._worker import isolation, logs, processes, supervisor
-from jobboard._worker.actions import WorkerSettings
-from jobboard._worker.check import find_misfits
-from jobboard._worker.child import Supervision
+from jobboard._worker import logs, processes, supervisor
 from jobboard._worker.pool import INVALID, NO_ACCESS, UNAVAILABLE
-from jobboard._worker.prefetch import UNSET
 from jobboard._worker.processes import Command
+from jobboard._worker.settings import DEFAULT_GRACE, UNSET, WorkerSettings, grace_seconds
 from jobboard._worker.shared_status import SharedStatus
 from jobboard._worker.signals import handling_stops, share_own_stops
-from jobboard._worker.worker import DEFAULT_GRACE, Worker, grace_seconds
 from jobboard.errors import InvalidArgument, JobboardError
+
+# A supervisor starts its processes before it has imported the client, so what needs that is imported where it is used.
+if TYPE_CHECKING:
+    from jobboard._app import App
 
 
 def exit_code(error: JobboardError) -> int:
+    from jobboard._core.calls import DENIED, TRANSIENT
+
     return NO_ACCESS if isinstance(error, DENIED) else UNAVAILABLE if isinstance(error, TRANSIENT) else INVALID
 
 
@@ -119,6 +119,9 @@ def _prefer_credentials(options: Namespace, app: App) -> None:
 
 def _check(load: Callable[[], App], set_up_logs: Callable[[], None], options: Namespace) -> int:
     """Prints the jobs that the app would hold or break, and returns the exit code."""
+    from jobboard._worker.check import find_misfits
+    from jobboard._worker.worker import Worker
+
     _export_credentials(options, has_children=False)
     logs.name_jobs()
     app = load()
@@ -162,6 +165,11 @@ def work(
         if os.name != "posix":
             return _restart_plainly([*again, "--processes=1"], options.processes)
         return supervise(command, settings)
+    # Before the app, which may patch the standard library or shadow its modules.
+    from jobboard._worker import isolation
+    from jobboard._worker.child import Supervision
+    from jobboard._worker.worker import Worker
+
     if role is not None and options.processes == 1:
         share_own_stops(role.supervisor)
     if role is not None and role.name == processes.FIRST:
@@ -220,6 +228,7 @@ def _weights(boards: list[tuple[str, int]]) -> dict[str, int]:
 
 def _restart_plainly(command: Sequence[str], count: int) -> int:
     """Windows lacks what supervision needs."""
+    from concurrent.futures import ThreadPoolExecutor
 
     def keep(_: int) -> int:
         while (status := subprocess.call(command)) not in (0, INVALID, UNAVAILABLE, NO_ACCESS):

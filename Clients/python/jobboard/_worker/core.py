@@ -15,17 +15,16 @@ from jobboard._core.old_clusters import too_old
 from jobboard._core.outbox import Outbox
 from jobboard._core.requests import is_proxy_limit
 from jobboard._worker import watch
-from jobboard._worker.actions import Action, Activity, Work, WorkerSettings
+from jobboard._worker.actions import Action, Activity, Work
 from jobboard._worker.logs import log
 from jobboard._worker.names import NameFilter
 from jobboard._worker.prefetch import AdaptivePrefetch
 from jobboard._worker.quarantine import Quarantine
+from jobboard._worker.settings import MAX_CLAIMS, WorkerSettings
 from jobboard._worker.turns import Turn
 from jobboard.errors import CertificateError, JobboardError, SessionExpired
 from jobboard.models import Job
 
-#: Of one session.
-MAX_CLAIMS = 1000
 #: Seconds between ticks; that a report waits for running handlers, so that short tasks share one request; and that
 #: finished work gets even after the grace period, since it would run again.
 _TICK, _GATHERING, _LAST_REPORTS = 0.1, 0.002, 2

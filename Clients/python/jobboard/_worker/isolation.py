@@ -20,7 +20,6 @@ from jobboard._app import App
 from jobboard._core.endings import Abandon, Ending
 from jobboard._tasks.deadlines import Deadline
 from jobboard._worker import once, processes, stacks, workflows
-from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.batch_run import new_run
 from jobboard._worker.channel import Channel
 from jobboard._worker.crashes import Crashed
@@ -28,6 +27,7 @@ from jobboard._worker.isolated_context import HAS_ENDED_JOB, HAS_PROGRESSED, Iso
 from jobboard._worker.logs import log
 from jobboard._worker.processes import Command, Process, Role
 from jobboard._worker.run import Run
+from jobboard._worker.settings import WorkerSettings
 from jobboard._worker.signals import handling_stops
 from jobboard._workflows.running_step import running_step
 from jobboard.errors import JobFailed

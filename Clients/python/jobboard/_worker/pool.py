@@ -7,10 +7,10 @@ import signal
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Literal
 
-from jobboard._core.calls import backoff
-from jobboard._worker.actions import WorkerSettings
+from jobboard._core.durations import backoff
 from jobboard._worker.blame import Exit, Record, Snapshot, State, Verdict
 from jobboard._worker.logs import log
+from jobboard._worker.settings import WorkerSettings
 from jobboard._worker.turns import Turns
 
 #: The exit codes of a worker that has stopped deliberately, as `jobboard` has them.

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from typing import Any
 
 from jobboard.models import Job
 
@@ -12,13 +11,6 @@ LONGEST_WAIT = 0.05
 _MAX_SIZE = 120
 #: Seconds without claiming ahead after jobs have waited too long. It doubles if that happens again within `_RELAPSE`.
 _FIRST_REST, _LONGEST_REST, _RELAPSE = 0.25, 60, 10
-
-
-class Unset(float):
-    """A default that equals that of earlier releases, yet can be told from the same number that the user has given."""
-
-
-UNSET: Any = Unset()
 
 
 class AdaptivePrefetch:

@@ -8,11 +8,9 @@ from __future__ import annotations
 import faulthandler
 import functools
 import os
-import secrets
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 from collections.abc import Iterable, Iterator, Sequence
@@ -37,6 +35,8 @@ def anonymous_file() -> int:
         # It needs no writable folder.
         with suppress(OSError):
             return os.memfd_create("jobboard")
+    import tempfile
+
     with tempfile.TemporaryFile() as file:
         return os.dup(file.fileno())
 
@@ -114,7 +114,7 @@ def end_with_parent(parent: int) -> None:
 
 class Process:
     def __init__(self, command: Command, name: str, channel: int) -> None:
-        self._family = secrets.token_hex(8)
+        self._family = os.urandom(8).hex()
         #: The machine's last two counts while this process lived. An earlier kill says nothing about its end.
         self._kills_for_memory, self._counted = (_kills_for_memory(),) * 2, time.monotonic()
         self._dump = anonymous_file()

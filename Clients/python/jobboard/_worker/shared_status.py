@@ -8,14 +8,16 @@ import os
 import time
 from contextlib import suppress
 from dataclasses import asdict, dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from jobboard._client import Client, Session
-from jobboard._core.ledger import Ledger
 from jobboard._worker.blame import Exit, Running, Snapshot, State
-from jobboard._worker.core import MAX_CLAIMS
+from jobboard._worker.settings import MAX_CLAIMS
 from jobboard._worker.turns import Turn, TurnRequest
-from jobboard.models import Claim, Job
+
+if TYPE_CHECKING:
+    from jobboard._client import Client, Session
+    from jobboard._core.ledger import Ledger
+    from jobboard.models import Job
 
 _PULSE, _STATE, _EXIT, _EXPIRES, _SERIAL, _VOUCHED, _VOUCHED_SERIAL, _TICKET, _QUIET, _ORDER, _TEXT_BYTES, _FIRST_RUN = range(12)
 _NUMBERS = _FIRST_RUN + 3 * MAX_CLAIMS
@@ -122,10 +124,10 @@ class SharedStatus:
             return Access(**json.loads(self._memory[8 * _NUMBERS : 8 * _NUMBERS + int(self._numbers[_TEXT_BYTES])]))
         return None
 
-    def unended(self, who: str) -> list[Claim]:
+    def unended(self) -> list[tuple[str, str, int]]:
+        """The board, uuid and fence of each."""
         with suppress(ValueError):
-            rows = json.loads(self._memory[_UNENDED : self._memory.find(b"\0", _UNENDED)])
-            return [Claim(board, uuid, who, fence) for board, uuid, fence in rows]
+            return list(map(tuple, json.loads(self._memory[_UNENDED : self._memory.find(b"\0", _UNENDED)])))
         return []
 
     def vouch(self, access: Access, expires: float) -> None:

@@ -10,26 +10,31 @@ import signal
 import sys
 import threading
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
-from typing import Any, NoReturn
+from typing import TYPE_CHECKING, NoReturn
 
-from jobboard._client import Client
-from jobboard._core import calls, failure_texts
-from jobboard._core.endings import Abandon
-from jobboard._worker import crashes, logs, outcomes, processes, workflows
-from jobboard._worker.actions import WorkerSettings
+from jobboard._worker import logs, processes
 from jobboard._worker.blame import Exit, Snapshot, State, Verdict
 from jobboard._worker.logs import log
 from jobboard._worker.pool import Pool
 from jobboard._worker.processes import FIRST, REPLACEMENT, Command, Process
-from jobboard._worker.shared_status import Access, SharedStatus
-from jobboard.errors import JobboardError, SessionExpired
-from jobboard.models import Claim
+from jobboard._worker.settings import WorkerSettings
+from jobboard._worker.shared_status import SharedStatus
 
-#: Seconds for reporting the end of killed runs. A worker that is stopping must not wait long for a slow cluster.
-_WIND_UPS = 2
+if TYPE_CHECKING:
+    from jobboard._worker.deputy import Deputy
+
+#: Seconds for which the first processes have the processor to themselves. With a short `ttl`, a deputy may be needed sooner.
+_HEAD_START = 2
+
+
+def _deputy_class() -> type[Deputy]:
+    """It needs most of the package, which takes as long to import as a worker process does to start."""
+    from jobboard._worker.deputy import Deputy
+
+    return Deputy
 
 
 class SupervisedProcess:
@@ -43,31 +48,27 @@ class SupervisedProcess:
         finally:
             os.close(file)
         self.send, self.order, self._ttl = self.process.send, self._status.order, settings.ttl
-        self._lost: Collection[int] = ()
         self._beat: threading.Thread | None = None
         self._ending: threading.Thread | None = None
-        self._client: Client | None = None
+        self._deputy: Deputy | None = None
+
+    def _deputize(self) -> Deputy:
+        kind = _deputy_class()
+        self._deputy = self._deputy or kind(self._status, self.process.pid, self._ttl)
+        return self._deputy
 
     def look(self) -> Snapshot:
         is_gone, code = self._ending is not None and not self._ending.is_alive(), self.process.status
         death = "" if code is None or self._ending else self.process.cause()
-        return replace(self._status.read(), code=code, death=death, lost=self._lost, is_gone=is_gone)
+        lost = () if self._deputy is None else self._deputy.lost
+        return replace(self._status.read(), code=code, death=death, lost=lost, is_gone=is_gone)
 
     def stand_in(self, running: list[int]) -> None:
         """Sends a heartbeat for a process that is too busy for it."""
         if not (self._beat and self._beat.is_alive()) and (access := self._status.access()) is not None:
-            self._beat = threading.Thread(target=self._send_beat, args=(access, running), name="jobboard-heartbeat", daemon=True)
+            beat = self._deputize().beat
+            self._beat = threading.Thread(target=beat, args=(access, running), name="jobboard-heartbeat", daemon=True)
             self._beat.start()
-
-    def _send_beat(self, access: Access, running: list[int]) -> None:
-        sent = time.monotonic()
-        try:
-            self._lost = set(running).difference(self._request(access, "PUT", self._ttl / 4)["fences"])
-            self._status.vouch(access, sent + self._ttl)
-        except SessionExpired:
-            self._lost = running
-        except JobboardError as error:
-            log.debug("can't send a heartbeat for process %d: %s", self.process.pid, error)
 
     def end(self, verdict: Verdict) -> None:
         """Ends the process and its programs, and only then abandons its jobs."""
@@ -76,7 +77,7 @@ class SupervisedProcess:
 
     def _end(self, verdict: Verdict) -> None:
         process, seen = self.process, self._status.read()
-        failure = "" if verdict.culprit is None else process.stacks() + outcomes.timeout_text(None)
+        stacks = "" if verdict.culprit is None else process.stacks()
         if seen.exit == Exit.CLEAN and seen.state == State.SERVING and process.status is not None:
             if process.leaves_programs():
                 log.warning("worker process %d has left programs running; with isolated=True, they would end", process.pid)
@@ -88,39 +89,10 @@ class SupervisedProcess:
         if verdict.cause is not None and last.state != State.STARTING:
             stack, _, summary = verdict.cause.rpartition("\n")
             log.error("worker process %d has ended: %s%s", process.pid, summary, stack and f"\n{stack}")
-        try:
-            if last.exit != Exit.CLEAN and (access := self._status.access()) is not None:
-                with suppress(SessionExpired):
-                    self._abandon_jobs(access, verdict, last, failure)
-                client = self._connect(access).using(timeout=_WIND_UPS)
-                workflows.WindUps(client, self._status.unended(access.who)).send(time.monotonic() + _WIND_UPS)
-        except JobboardError as error:
-            log.warning("the jobs of process %d return when its session expires: %s", process.pid, error)
-        if self._client is not None:
-            self._client.close()
-
-    def _abandon_jobs(self, access: Access, verdict: Verdict, last: Snapshot, failure: str) -> None:
-        """Closing the session returns all claims without a failure."""
-        if verdict.cause is not None:
-            owned = self._request(access, "PUT", self._ttl)["claims"]
-            client = self._connect(access)
-            claims = {each["fence"]: Claim(each["board"], each["uuid"], access.who, each["fence"]) for each in owned}
-            for claim in map(claims.__getitem__, verdict.suspects(last, claims)):
-                if claim.fence == verdict.culprit:
-                    log.error("job %s failed:\n%s", claim.uuid, failure)
-                    client.finish([Abandon(claim, failure=failure_texts.of_stack(failure))])
-                else:
-                    log.warning("job %s was in that process, and will run alone, unless it has at_most_once", claim.uuid)
-                    client.finish([crashes.marked(client, crashes.Crashed(claim, verdict.cause, is_guilty=False))])
-        self._request(access, "DELETE", 10)
-
-    def _connect(self, access: Access) -> Client:
-        self._client = self._client or Client(access.urls, "default", **access.credentials)
-        return self._client
-
-    def _request(self, access: Access, method: str, timeout: float) -> Any:
-        client, request = self._connect(access), calls.Request(method, f"/v1/sessions/{access.token}")
-        return client._transport.run(calls.send(client._cluster, request, timeout=timeout))
+        if last.exit != Exit.CLEAN and (access := self._status.access()) is not None:
+            self._deputize().clean_up(access, verdict, last, stacks)
+        if self._deputy is not None:
+            self._deputy.close()
 
 
 def supervise(command: Command, settings: WorkerSettings, on_early_failure: Callable[[], None] | None = None) -> int:
@@ -131,6 +103,7 @@ def supervise(command: Command, settings: WorkerSettings, on_early_failure: Call
     passed_on = [each for each in (signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2) if signal.getsignal(each) != signal.SIG_IGN]
     for number in (signal.SIGTERM, signal.SIGINT, *passed_on):
         signal.signal(number, lambda number, _: os.write(receiving, bytes([number])))
+    head_start = time.monotonic() + min(_HEAD_START, settings.ttl / 16)
     while not pool.is_over:
         signals = os.read(received, 64) if select.select([received], [], [], 0.05)[0] else b""
         # In this order, a pause of this process is not taken for another's silence.
@@ -144,6 +117,9 @@ def supervise(command: Command, settings: WorkerSettings, on_early_failure: Call
             except OSError as error:
                 log.error("can't start a worker process: %s", error)
         children = {key: child for key, child in children.items() if key not in snapshots or not snapshots[key].is_gone}
+        if now >= head_start:
+            # Later on, memory may be short, or an upgrade may have replaced the package's files.
+            _deputy_class()
         # The first process of a container inherits the programs that tasks leave behind.
         with suppress(ChildProcessError):
             while os.getpid() == 1 and (found := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)) is not None:

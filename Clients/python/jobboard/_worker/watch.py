@@ -7,9 +7,10 @@ from collections.abc import Iterator, Mapping
 
 from jobboard._core import claims
 from jobboard._core.endings import Abandon, Ending
-from jobboard._worker.actions import Action, Activity, Work, WorkerSettings
+from jobboard._worker.actions import Action, Activity, Work
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
+from jobboard._worker.settings import WorkerSettings
 
 #: Seconds from which a run counts as long, and the interval at which its claim is then checked to notice a cancel.
 LONG_RUN, _CHECK_INTERVAL = 0.25, 0.7

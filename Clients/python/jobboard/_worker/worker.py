@@ -9,7 +9,6 @@ import socket
 import threading
 import time
 from collections.abc import Callable, Mapping
-from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 from jobboard import _integrations
@@ -21,20 +20,20 @@ from jobboard._core.sessions import checked_ttl
 from jobboard._core.values import Duration
 from jobboard._core.workflows import STEPS_VERSION
 from jobboard._worker import crashes, logs, outcomes, workflows
-from jobboard._worker.actions import Action, Work, WorkerSettings
+from jobboard._worker.actions import Action, Work
 from jobboard._worker.batch_run import gathered_run, new_run
 from jobboard._worker.batching_core import BatchingCore
 from jobboard._worker.blame import State
 from jobboard._worker.check import Misfit, Source, find_misfits
-from jobboard._worker.core import MAX_CLAIMS, WorkerCore
+from jobboard._worker.core import WorkerCore
 from jobboard._worker.gathering import kind_of
 from jobboard._worker.intake import Intake
 from jobboard._worker.limits import Limits
 from jobboard._worker.names import listed
-from jobboard._worker.prefetch import UNSET, Unset
 from jobboard._worker.request_thread import RequestThread
 from jobboard._worker.run import Run
 from jobboard._worker.runners import Runners
+from jobboard._worker.settings import DEFAULT_GRACE, MAX_CLAIMS, UNSET, Unset, WorkerSettings, grace_seconds
 from jobboard._worker.turns import Turn
 from jobboard._workflows.context import Context
 from jobboard.errors import InvalidArgument, JobboardError
@@ -44,14 +43,6 @@ if TYPE_CHECKING:
     from jobboard._worker.child import Supervision
 
 MAX_BOARDS = 16
-DEFAULT_GRACE = Unset(30)
-
-
-def grace_seconds(given: Duration) -> float:
-    if isinstance(given, Unset):
-        with suppress(InvalidArgument):
-            return values.seconds(os.environ.get("JOBBOARD_WORK_DRAIN", ""), "grace")
-    return values.seconds(given, "grace")
 
 
 class Worker:

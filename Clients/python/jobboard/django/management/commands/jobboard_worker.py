@@ -14,8 +14,8 @@ from django.utils.module_loading import autodiscover_modules
 from jobboard._app import App
 from jobboard._core.visible import make_visible, visible
 from jobboard._worker import command, logs, processes, supervisor
-from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.pool import INVALID
+from jobboard._worker.settings import WorkerSettings
 from jobboard.django._startup import early_threads, taken_resource
 from jobboard.django.backend import JobboardBackend
 from jobboard.errors import JobboardError
