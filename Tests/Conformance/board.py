@@ -62,10 +62,11 @@ class Board:
         self.cluster, self.name = cluster, name or f"b-{uuid4().hex[:12]}"
         self.ask("set", {"first_backoff_ms": 0})
 
-    def ask(self, path, body=None, *, steps_version=1):
+    def ask(self, path, body=None, *, steps_version=1, steps_cache=None):
         """A path without a slash in front is below the board. Asks the running nodes in turn until one can answer."""
         path = path if path.startswith("/") else f"/v1/boards/{self.name}/{path}"
         headers = {"Content-Type": "application/json", "Jobboard-Steps": "1", "Jobboard-Steps-Version": str(steps_version)}
+        headers |= {"Jobboard-Steps-Cache": steps_cache} if steps_cache else {}
         if body is not None and path != "/v1/sessions":
             headers["Idempotency-Key"] = new_uuid()
         end = time.monotonic() + TIMEOUT

@@ -7,6 +7,7 @@ UNSEEN = {
     "Job.gone": "only a replayed answer has it",
     "Job.may_be_outdated": "it needs a loss of the archive; each library has a test of its own",
     "Job.omitted_steps": "only lists have it",
+    "Job.step_changes": "only a worker's cache sees it, which test_warm_workers.py checks",
     "Job.warnings": "only the answer to a restore or purge has it, and the libraries log it",
     "Event.job": "it is the same as uuid",
     "Schedule.problem": "it needs a node that lacks the time zone",

@@ -1,5 +1,6 @@
 """A node behind a proxy that loses answers or delays requests. It works on bytes, whatever the protocol."""
 
+import re
 import socket
 import threading
 from contextlib import contextmanager, suppress
@@ -9,6 +10,7 @@ from Conformance.driver import addresses
 
 #: The node names this as its host, so a client that discovers its address still comes through the proxy.
 HOST = "127.0.0.2"
+_CACHE = re.compile(rb"(?i)\nJobboard-Steps-Cache: ([\w-]+)\r")
 
 
 class _Delay:
@@ -27,6 +29,8 @@ class Proxy:
         self._muted = {}
         #: By their texts until a request has carried it, and then by their connections.
         self._awaited, self._delayed = {}, {}
+        #: The ids of the workers' caches of steps.
+        self.caches = set()
         self._lock = threading.Lock()
         self._listeners = [socket.create_server((HOST, node[port])) for port in ("http_port", "client_port")]
         for listener in self._listeners:
@@ -84,6 +88,7 @@ class Proxy:
         with suppress(OSError):
             while data := source.recv(65536):
                 recent = recent[-100:] + data
+                self.caches.update(each.decode() for each in _CACHE.findall(recent))
                 with self._lock:
                     for (text, in_answer), links in self._muted.items():
                         if in_answer == is_answer and text in recent:

@@ -201,9 +201,9 @@ class Laws(Evidence):
         begun = max((each["position"] for each in record.history(root, "CONTINUED") if each["position"] < trashed), default=-1)
         effects = [line for line in record.lines("effect") if self.places[line["at"]].job == root]
         before = [line for line in effects if begun < self.runs.of(line).position < trashed]
-        charged = {line["at"] for line in before if not self.is_excused(line)}
+        charged = {self.given(line)["name"] for line in before if not self.is_excused(line)}
         failed = [line for line in record.lines("tried") if self.runs.of(line).position < trashed]
-        later = {line["at"] for line in effects} - {line["at"] for line in before + failed}
+        later = {self.given(line)["name"] for line in effects} - {self.given(line)["name"] for line in before + failed}
         for line in lines:
             names = set(line["value"].split(","))
             if charged - names:

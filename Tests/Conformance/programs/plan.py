@@ -4,6 +4,9 @@ from dataclasses import dataclass, field, replace
 
 from Conformance.programs.generator import Block, Json, parallel, step
 
+#: In a wordy program, this lengthens signals and the results of plain steps, so that workers keep the job's steps.
+PADDING = "-" + "x" * 2048
+
 
 def label_of(details: Json) -> str:
     """A child of the task `echo` has its label as its value."""
@@ -36,6 +39,7 @@ class Place:
 class Plan:
     def __init__(self, program: Json, label: str) -> None:
         self.program, self.label = program, label
+        self.padding = PADDING if program.get("wordy") else ""
         self.places: dict[str, Place] = {}
         #: For each child, the call that posts it.
         self.children: dict[str, Place] = {}
@@ -68,7 +72,8 @@ class Plan:
                 continue
             if given["do"] == "beside":
                 given = parallel([step(hold=True, until=f"{at}.b1.1")], [step(hold=True, beside=f"{at}.b0.0"), given["wait"]])
-            result.append(self._instruction(given | {"at": at}, place))
+            is_plain = given["do"] == "step" and given.keys() <= {"do", "ms", "emits"}
+            result.append(self._instruction(given | ({"at": at + self.padding, "name": at} if is_plain else {"at": at}), place))
         return result
 
     def _instruction(self, given: Json, place: Place) -> Json:

@@ -14,6 +14,7 @@ from Conformance.programs.evidence import Violation
 from Conformance.programs.generator import Json, crowded, generate
 from Conformance.programs.harness import execute
 from Conformance.programs.judge import judge
+from Conformance.programs.plan import PADDING
 from Conformance.programs.record import Record
 from Conformance.programs.settings import RUNTIMES, Setting, setting_for
 from Conformance.programs.shrinker import shrink, size
@@ -40,7 +41,9 @@ def failures_of(cluster: Cluster, setting: Setting, programs: list[Json]) -> lis
 
 def programs_for(cluster: Cluster, setting: Setting, seeds: range) -> list[Json]:
     features = setting.features(cluster)
-    return [crowded(seed) if setting.is_crowded else talking(generate(seed, features), features) for seed in seeds]
+    if setting.is_crowded:
+        return [crowded(seed) for seed in seeds]
+    return [talking(generate(seed, features), features) | ({"wordy": True} if seed % 3 else {}) for seed in seeds]
 
 
 def shrunk(cluster: Cluster, failure: Failure) -> Failure:
@@ -69,7 +72,7 @@ def described(failure: Failure, *, is_full: bool = False) -> str:
         for entry in (entry for entries in record.output.values() for entry in entries):
             lines.append(" ".join(str(entry.get(key) or "") for key in ("position", "kind", "topic", "step", "from", "value")))
         lines += record.logs
-    return "\n    ".join(lines)
+    return "\n    ".join(lines).replace(PADDING, "-…")
 
 
 def batches(options: argparse.Namespace) -> list[tuple[Setting, range]]:

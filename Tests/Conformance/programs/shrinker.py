@@ -7,7 +7,7 @@ from Conformance.programs.generator import Block, Json
 
 _MAX_CANDIDATES = 60
 #: A program is as valid without these.
-_OPTIONAL = ("hook", "after", "copies", "shuffle", "group", "slow_hook", "setback", "emits", "streams", "one_topic")
+_OPTIONAL = ("hook", "after", "copies", "shuffle", "group", "slow_hook", "setback", "emits", "streams", "one_topic", "wordy")
 
 
 def size(program: Json) -> int:

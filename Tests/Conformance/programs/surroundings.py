@@ -235,7 +235,7 @@ class Surroundings:
     def _signal(self, uuid: str, wait: Json) -> None:
         for copy in range(wait.get("copies", 1)):
             serial = next(self._serials)
-            signal = {"name": wait["signal"], "value": f"{wait['signal']}/{serial}"}
+            signal = {"name": wait["signal"], "value": f"{wait['signal']}/{serial}{self._plan.padding}"}
             # Every third of those for a request is a plain signal.
             if ("request" in wait or self._is_chat) and serial % 3 != 2:
                 signal["request"] = f"{self._plan.label}-{serial}"
