@@ -10,6 +10,7 @@ from typing import NamedTuple, cast
 
 from jobboard._core import claims
 from jobboard._core.endings import Consume, Ending, Trash
+from jobboard._replay.room import size_of
 from jobboard.models import Job, Step
 
 _MAX_BYTES = 32 << 20
@@ -33,11 +34,11 @@ def _with_value(step: Step, value: object) -> Step:
 
 
 def _kept(step: Step, check: int) -> _Kept:
-    size = _OVERHEAD + len(step.name)
+    # This comes first, so that the copies know their size too.
+    size = _OVERHEAD + size_of(step)
     if isinstance(step.value, dict | list):
-        pickled = pickle.dumps(step.value)
-        return _Kept(_with_value(step, None), check, size + len(pickled), pickled)
-    return _Kept(step, check, size + step.value.__sizeof__(), None)
+        return _Kept(_with_value(step, None), check, size, pickle.dumps(step.value))
+    return _Kept(step, check, size, None)
 
 
 def _add_up(steps: list[_Kept], total: int) -> bool:
