@@ -30,7 +30,7 @@ def advance(board, uuid, goal="last"):
     """Serves the waits before this one. Returns the values of the steps."""
     while (name := board.until(uuid, lambda found: found.get("suspended"), "a wait")["suspended"]["step"]["name"]) != goal:
         board.signal(uuid, name, new_uuid())
-    return [step.get("value") for step in board.steps(uuid).values() if step["state"] == "done"]
+    return [step.get("value") for name, step in board.steps(uuid).items() if step["state"] == "done" and name != "extra"]
 
 
 def check_last_run(worker, uuid, earlier):
@@ -119,6 +119,8 @@ def mislead_node(board, uuid, caches):
     board.ask(f"jobs/{uuid}/claim", {"who": "judge", "lease_ms": HOUR_MS}, steps_version=3)
     for cache in caches:
         board.ask(f"jobs/{uuid}", steps_cache=cache)
+    # An unchanged job would be sent whole.
+    board.ask(f"jobs/{uuid}/record", {"who": "judge", "steps": [{"name": "extra"}]})
     board.ask(f"jobs/{uuid}/abandon", {"who": "judge", "unstarted": True})
 
 

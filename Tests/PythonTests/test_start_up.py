@@ -44,28 +44,6 @@ def test_a_client_has_loaded_tls_before_its_first_request():
     assert python("import jobboard; jobboard.Client('https://localhost'); print('ssl' in sys.modules)") == ["True"]
 
 
-def test_a_fork_waits_for_a_name_that_another_thread_is_importing():
-    code = """
-import threading, jobboard
-importing, forking = threading.Event(), threading.Event()
-
-class Slow:
-    def find_spec(self, name, *_):
-        if name == "jobboard._client":
-            importing.set(), forking.wait()
-
-# It runs before the package's own hook.
-os.register_at_fork(before=forking.set)
-sys.meta_path.insert(0, Slow())
-threading.Thread(target=lambda: jobboard.Client).start()
-importing.wait()
-if (child := os.fork()) == 0:
-    os._exit(0 if hasattr(sys.modules.get("jobboard._client"), "Session") and jobboard.App else 1)
-sys.exit(os.waitpid(child, 0)[1] != 0)
-"""
-    python(code)
-
-
 def test_models_compare_hash_and_print_like_any_dataclass():
     link = JobLink.from_json({"uuid": "u", "board": "b"})
     assert {link, JobLink(uuid="u", board="b"), pickle.loads(pickle.dumps(link))} == {link}

@@ -25,8 +25,6 @@ if TYPE_CHECKING:
     from jobboard.errors import JobboardError, JobCancelled, JobFailed
     from jobboard.models import Book, Claim, Entry, Event, Job, Rate
 else:
-    import _thread
-    import os
     from importlib import import_module
 
     #: A name is imported at its first use, so a program pays only for the parts that it needs, and aiohttp is optional.
@@ -50,18 +48,11 @@ else:
         "errors": "JobboardError JobCancelled JobFailed",
         "models": "Book Claim Entry Event Job Rate",
     }
-    #: A fork waits for it. The child could never import a module that another thread was in the middle of.
-    _importing = _thread.RLock()
-    if hasattr(os, "register_at_fork"):
-        os.register_at_fork(
-            before=_importing.acquire, after_in_parent=_importing.release, after_in_child=_importing._at_fork_reinit
-        )
 
     def __getattr__(name: str) -> object:
         for module, names in _NAMES.items():
             if name in names.split() or (name == module and name in __all__):
-                with _importing:
-                    found = import_module(f"jobboard.{module}")
+                found = import_module(f"jobboard.{module}")
                 return found if name == module else globals().setdefault(name, getattr(found, name))
         raise AttributeError(f"module 'jobboard' has no attribute {name!r}")
 

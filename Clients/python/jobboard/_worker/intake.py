@@ -27,10 +27,7 @@ class Intake:
 
     def __init__(self, client: Client, prepare: Callable[[Job, int], Work]) -> None:
         self._client, self._prepare, self.cache = client, prepare, StepCache()
-        self._name_cache()
-
-    def _name_cache(self) -> None:
-        self._client._cluster.steps_cache = values.new_uuid()
+        client._cluster.steps_cache = values.new_uuid()
 
     def works(self, jobs: list[Job]) -> list[Work]:
         return [self._prepare(job, len(jobs)) if self.cache.complete(job) else _partial(job) for job in jobs]
@@ -53,10 +50,8 @@ class Intake:
             return False
         except JobboardError as error:
             log.warning("can't read the steps of %s %s, so it goes back to the board: %s", job.name, job.uuid, error)
-            found = None
-        if found is None or not self.cache.complete(found):
-            # Under the same name, the next claim would lack the steps again.
-            self._name_cache()
+            return False
+        if not self.cache.complete(found):
             return False
         # The session knows its claims by their objects.
         vars(job).update(steps=found.steps, signals=found.signals)

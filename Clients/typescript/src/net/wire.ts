@@ -44,10 +44,11 @@ export interface WireJob {
   scheduled_for?: string | null; max_run_ms?: number | null; run_until?: string | null; checkpoint?: unknown;
   parents?: string[] | null; parent_group?: string | null; after_unknown_group?: boolean | null; posted_by?: string | null;
   on_trash?: WireTrashHook | null; on_trash_job?: string | null; called_by?: WireJobLink | null;
-  suspended?: WireSuspension | null; steps?: WireStep[] | null; signals?: WireSignal[] | null; omitted_steps?: number | null;
-  overcome_failures?: number | null; step_failures?: number | null; lost_signals?: number | null; strict?: string | null;
-  held?: WireHold | null; group_inherited?: boolean | null; superseded?: boolean | null; warnings?: string[] | null;
-  duplicate?: boolean | null; partial?: boolean | null; gone?: boolean | null; may_be_outdated?: boolean | null;
+  suspended?: WireSuspension | null; steps?: WireStep[] | null; step_changes?: WireStepChanges | null;
+  signals?: WireSignal[] | null; omitted_steps?: number | null; overcome_failures?: number | null; step_failures?: number | null;
+  lost_signals?: number | null; strict?: string | null; held?: WireHold | null; group_inherited?: boolean | null;
+  superseded?: boolean | null; warnings?: string[] | null; duplicate?: boolean | null; partial?: boolean | null;
+  gone?: boolean | null; may_be_outdated?: boolean | null;
 }
 
 export interface WireOutcome {
@@ -118,6 +119,10 @@ export interface WireJobLink {
 
 export interface WireSuspension {
   since: string; step: WireStep; count: number; all: boolean;
+}
+
+export interface WireStepChanges {
+  count: number; sum: number; offsets: number[]; checks: number[];
 }
 
 export interface WireSignal {
