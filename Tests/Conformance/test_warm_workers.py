@@ -12,6 +12,8 @@ from Harness.cluster import Cluster, program
 
 #: A step's value has its label. This makes a job's steps worth keeping.
 PADDING = "x" * 2048
+#: A mark that a replay skips.
+EXTRA = "$retry#parts:#extra"
 
 
 def wait(name):
@@ -30,7 +32,7 @@ def advance(board, uuid, goal="last"):
     """Serves the waits before this one. Returns the values of the steps."""
     while (name := board.until(uuid, lambda found: found.get("suspended"), "a wait")["suspended"]["step"]["name"]) != goal:
         board.signal(uuid, name, new_uuid())
-    return [step.get("value") for name, step in board.steps(uuid).items() if step["state"] == "done" and name != "extra"]
+    return [step.get("value") for name, step in board.steps(uuid).items() if step["state"] == "done" and name != EXTRA]
 
 
 def check_last_run(worker, uuid, earlier):
@@ -120,7 +122,7 @@ def mislead_node(board, uuid, caches):
     for cache in caches:
         board.ask(f"jobs/{uuid}", steps_cache=cache)
     # An unchanged job would be sent whole.
-    board.ask(f"jobs/{uuid}/record", {"who": "judge", "steps": [{"name": "extra"}]})
+    board.ask(f"jobs/{uuid}/record", {"who": "judge", "strict": True, "steps": [{"name": EXTRA}]})
     board.ask(f"jobs/{uuid}/abandon", {"who": "judge", "unstarted": True})
 
 

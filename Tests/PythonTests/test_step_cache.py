@@ -132,8 +132,8 @@ class Chat:
         cluster = self.direct.using()._cluster
         cluster.steps_cache = next(headers[HEADER] for _, _, headers, _ in reversed(self.proxy.requests) if HEADER in headers)
         self.direct._transport.run(claims.read_for_cache(cluster, claim := self.direct.claim(self.job)))
-        # An unchanged job would be sent whole.
-        self.direct.record(claim, [jobboard.NewStep("extra")])
+        # An unchanged job would be sent whole. A replay skips this name.
+        self.direct.record(claim, [jobboard.NewStep("$retry#parts:#extra")])
         self.direct.abandon(claim, unstarted=True)
 
 
