@@ -23,9 +23,10 @@ import WireFormat
         let posted = keys(of: NewJob("n"), PostOptions.Values()).union(extras).subtracting(setByBoard)
         #expect(posted == Set(JobField.inputs.map(\.key)))
         // `duplicate` and `warnings` belong to the response.
-        let stored = keys(of: job, RareFields.Values()).union(extras).union(["duplicate", "warnings", "step_changes"]).subtracting([
-            "max_delay_ms", "inherit",
-        ])
+        let stored = keys(of: job, RareFields.Values()).union(extras).union(["duplicate", "warnings", "step_changes"])
+            .subtracting([
+                "max_delay_ms", "inherit",
+            ])
         #expect(stored == Set(JobField.outputs.map(\.key)))
         #expect(Set(JobField.all.map(\.key)).count == JobField.all.count)
     }

@@ -24,7 +24,8 @@ import WireFormat
     private static func turn(_ number: Int, of job: String, _ gateway: TestGateway) async throws {
         let value = String(repeating: "x", count: 3000)
         let steps = #"[{"name":"s\#(number)","value":"\#(value)"},{"name":"w\#(number)","kind":"signal","signal":"go"}]"#
-        let recorded = try await gateway.post("\(job)/record", #"{"who":"w","steps":\#(steps),"suspend":{"all":["w\#(number)"]}}"#)
+        let recorded = try await gateway.post(
+            "\(job)/record", #"{"who":"w","steps":\#(steps),"suspend":{"all":["w\#(number)"]}}"#)
         try #require(recorded.status == 200, "\(recorded.text)")
         try #require(try await gateway.post("\(job)/signal", #"{"name":"go"}"#).status == 200)
     }

@@ -37,7 +37,8 @@ import WireFormat
         try Self.expect(.exchange([.post(board: Self.board, jobs: [Self.job(1, "flow")])]), brings: 1, &node)
         let wait = StepRequest(Self.held(1), steps: [NewStep("go", .signal("go"))], wait: StepWait(["go"]))
         try node.turn([node.write(.workflow(.record(wait)))])
-        try Self.expect(.workflow(.signal(board: Self.board, to: .job(Self.held(1).job), name: "go", value: [])), brings: 1, &node)
+        try Self.expect(
+            .workflow(.signal(board: Self.board, to: .job(Self.held(1).job), name: "go", value: [])), brings: 1, &node)
         let call = StepRequest(Self.held(1), steps: [NewStep("c", .child(Self.job(2, "child")))], wait: StepWait(["c"]))
         try Self.expect(.workflow(.record(call)), brings: 2, &node)
         try Self.expect(.consume(Self.held(2), result: nil, followUps: []), brings: 1, &node)

@@ -19,7 +19,7 @@ type jobKeys struct {
 	Name, Key, Group string
 	Details          json.RawMessage
 	AfterGroup       string        `json:"after_group"`
-	DelayMS          time.Duration `json:"delay_ms"`
+	Delay            time.Duration `json:"delay_ms"`
 	MaxFailures      int           `json:"max_failures"`
 }
 
@@ -29,7 +29,7 @@ type request struct {
 	Job                          jobKeys
 	Value                        any
 	Count                        int
-	EveryMS                      time.Duration `json:"every_ms"`
+	Every                        time.Duration `json:"every_ms"`
 }
 
 func (k jobKeys) newJob() jobboard.NewJob {
@@ -42,7 +42,7 @@ func (k jobKeys) newJob() jobboard.NewJob {
 	add(k.Key != "", jobboard.Key(k.Key))
 	add(k.Group != "", jobboard.Group(k.Group))
 	add(k.AfterGroup != "", jobboard.AfterGroup(k.AfterGroup))
-	add(k.DelayMS != 0, jobboard.Delay(k.DelayMS*time.Millisecond))
+	add(k.Delay != 0, jobboard.Delay(k.Delay*time.Millisecond))
 	add(k.MaxFailures != 0, jobboard.MaxFailures(k.MaxFailures))
 	return jobboard.NewTask[json.RawMessage, any](k.Name).Job(k.Details, options...)
 }
@@ -87,7 +87,7 @@ func (r request) perform(ctx context.Context, client *jobboard.Client) (answer a
 		err = client.Ask(ctx, r.UUID, r.Name, r.Value, &answer)
 		return answer, err
 	case "schedule":
-		_, err = client.SetSchedule(ctx, r.Name, jobboard.Schedule{Job: r.Job.newJob(), Every: r.EveryMS * time.Millisecond})
+		_, err = client.SetSchedule(ctx, r.Name, jobboard.Schedule{Job: r.Job.newJob(), Every: r.Every * time.Millisecond})
 		return nil, err
 	case "list":
 		return collect(client.Jobs(ctx, jobboard.JobQuery{Filter: r.Filter}), 0, func(j *jobboard.JobInfo) any { return j.UUID })

@@ -164,7 +164,8 @@ package final class StoredRefusal: Sendable {
                 JobboardError(.unclaimable, "job \(value(0)) must wait: group \(value(1)) is paused", reason: .paused)
             case .dropsOrder where value(0) == value(1):
                 JobboardError(
-                    .invalidArgument, "the new policy for '\(value(0))' would end its order fifo; give it an order, fifo or ready")
+                    .invalidArgument, "the new policy for '\(value(0))' would end its order fifo; give it an order, fifo or ready"
+                )
             case .dropsOrder:
                 JobboardError(
                     .invalidArgument,

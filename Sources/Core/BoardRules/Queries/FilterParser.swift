@@ -165,7 +165,9 @@ struct FilterParser {
 
     /// No group has a star in its name, so a pattern as policies have it would silently match nothing.
     private func group(_ value: String) throws(JobboardError) -> String {
-        guard !value.unicodeScalars.contains("*") else { throw error("expected the name of one group; patterns are for policies") }
+        guard !value.unicodeScalars.contains("*") else {
+            throw error("expected the name of one group; patterns are for policies")
+        }
         return try checked(value)
     }
 

@@ -62,7 +62,8 @@ struct StepWriter {
             guard isNew, let copy, job.state != .trashed else { return }
             guard !copy.needsClaim, !trash.is else {
                 throw CommandFailure.cannotCopy(
-                    id, "was claimed before it had its steps; stop the workers, cancel and purge the copy, and repeat the command")
+                    id, "was claimed before it had its steps; stop the workers, cancel and purge the copy, and repeat the command"
+                )
             }
             for signal in copy.signals { try await send(signal, to: job) }
             return
