@@ -68,6 +68,18 @@ import WireFormat
         #expect(try node.outcome(of: parked).claimedJobs.count == 1, "it has kept its place")
     }
 
+    /// A full block leaves the claim to the next one, and the new board's index of names takes several turns.
+    @Test func `a claim by name gets a job of the post that creates its board`() throws {
+        var node = try LoneEngine {
+            $0.batchCommands = 1
+            $0.limits.namesAtOnce = 1
+        }
+        let parked = node.claim("work")
+        try node.turn([parked])
+        try node.turn([node.write(.post(board: Self.board, jobs: (1...4).map { Self.job($0, "work") }))])
+        #expect(try node.outcome(of: parked).claimedJobs.count == 1)
+    }
+
     @Test func `no claim is added while one in flight keeps a ready job from its worker`() throws {
         var node = try LoneEngine()
         try node.turn([node.post("slow"), node.post("fast")])

@@ -44,8 +44,15 @@ extension Engine {
             takeWrite(write)
             for copy in copies { takeWrite(copy) }
         case .parkAgain(let copies):
-            // The throttle may have ended meanwhile.
-            if want.minRank > 0 { takeWrite(write) } else { park(write, overtaken: false) }
+            if write.ticket > 0 {
+                // It was logged before its job was there, so it may have met a board that still lacked its index of names.
+                takeWrite(write, waited: true)
+            } else if want.minRank > 0 {
+                // The throttle may have ended meanwhile.
+                takeWrite(write)
+            } else {
+                park(write, overtaken: false)
+            }
             for copy in copies { takeWrite(copy) }
         case .answer(let copies):
             if gotNothing { remember(.claimed([]), of: write.call) }
